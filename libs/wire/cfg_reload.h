@@ -5,7 +5,7 @@
 //
 // If a file changes or removes a link, and every vote says that its node can try links, the last vote decides nothing yet.
 // Every member tries the new links and reports that (tried), and the last report decides. The first `decided` tells that
-// all members know the decision. Earlier releases say that they cannot try, so they never meet these two steps.
+// all members know the decision.
 //
 // Function numbers are far above Corosync's, whose nodes drop them with a log line; they are sent in rings of Motet
 // nodes only.
@@ -23,7 +23,7 @@ enum class ReloadStep : std::uint32_t { prepare = 0x40, vote = 0x41, applied = 0
 inline constexpr std::size_t kReloadTextMax = std::size_t{64} * 1024;
 inline constexpr std::size_t kReloadStepSize = 40;   // without the text
 
-// Of a vote; earlier releases send none of them.
+// Of a vote.
 inline constexpr std::uint8_t kTriesLinks = 1;   // the node can
 inline constexpr std::uint8_t kLosesLink = 2;    // its file changes or removes a link
 inline constexpr std::uint8_t kSkipsTrial = 4;   // its administrator wants no trial
@@ -35,7 +35,7 @@ struct ReloadMessage {
     bool good = false;           // vote, tried, applied: whether it went well here; switched: 0 from who has nothing to change, to be told so
     bool rekeyed = false;        // vote: the key or what encrypts has changed
     std::uint32_t key_check = 0; // vote, switched: the same on nodes with the same new key; 0: not known. cancel: the stage
-    std::uint8_t same_links = 0; // vote: bit n: no node of before gets another address on link n; older releases send 0
+    std::uint8_t same_links = 0; // vote: bit n: no node of before gets another address on link n
     std::uint8_t trial = 0;      // vote: kTriesLinks and the like
     std::string_view text;       // vote: the settings that must be equal everywhere, or why not; tried, applied: why not
 };

@@ -10,6 +10,8 @@ namespace motet::wire {
 namespace {
 
 constexpr RingId kTag{0x4D484231, 0};  // no ring has the sequence 0
+// Stands for an empty Heartbeat::stored if other fields follow.
+constexpr std::uint64_t kNotStored = UINT64_MAX;
 enum : std::uint8_t {
     kAnswer = 1,
     kWantsLease = 2,
@@ -123,24 +125,22 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
     beat.lease_ms = in.u32();
     std::vector<NodeId> reachable;
     if (const Malformed list = read_nodes(in, reachable); list != Malformed::none) return {{}, list};
-    // A heartbeat of release 0.3 ends here.
-    Departure reason = Departure::unknown;
-    if (in.remaining() != 0) {
-        reason = static_cast<Departure>(in.u8());
-        if (!read_quorate_ring(in, beat.quorate_ring)) return {{}, Malformed::value};
-        beat.has_reachable = in.u32();
-        if (!in.ok()) return {{}, Malformed::truncated};
-        if (in.remaining() >= sizeof(std::uint64_t)) beat.stored = in.u64();
-        if (in.remaining() >= sizeof(std::uint64_t)) beat.probes_sent = in.u64();
-        constexpr std::size_t kLeastOfWaits = 13, kLeastOfWitness = 9;
-        const bool tells_more = in.remaining() >= kLeastOfWaits;
-        if (tells_more)
-            if (const Malformed waits = read_waits(in, beat); waits != Malformed::none) return {{}, waits};
-        if (in.remaining() >= kLeastOfWitness && tells_more)
+    const auto reason = static_cast<Departure>(in.u8());
+    if (!read_quorate_ring(in, beat.quorate_ring)) return {{}, Malformed::value};
+    beat.has_reachable = in.u32();
+    if (!in.ok()) return {{}, Malformed::truncated};
+    // The sender leaves out the fields at the end that have nothing to say.
+    if (in.remaining() >= sizeof(std::uint64_t))
+        if (const std::uint64_t stored = in.u64(); stored != kNotStored) beat.stored = stored;
+    if (in.remaining() >= sizeof(std::uint64_t)) beat.probes_sent = in.u64();
+    constexpr std::size_t kLeastOfWaits = 13, kLeastOfWitness = 9;
+    if (in.remaining() >= kLeastOfWaits) {
+        if (const Malformed waits = read_waits(in, beat); waits != Malformed::none) return {{}, waits};
+        if (in.remaining() >= kLeastOfWitness)
             if (const Malformed report = read_witness(in, beat.witness.emplace()); report != Malformed::none)
                 return {{}, report};
         // It is shorter than any report of witnesses, and so cannot be taken for one.
-        if (in.remaining() >= sizeof(std::uint64_t) && tells_more) beat.highest_probe = in.u64();
+        if (in.remaining() >= sizeof(std::uint64_t)) beat.highest_probe = in.u64();
     }
     if ((flags & kSteppedAside) != 0) beat.departure = std::max(reason, Departure::unknown);
     if (tag != kTag || beat.session == 0 || beat.probe.sent.ns < 0) return {{}, Malformed::value};
@@ -165,7 +165,7 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     write_quorate_ring(w, beat.quorate_ring);
     w.u32(beat.has_reachable);
     const bool waits = tells_of_waits(beat);
-    if (beat.stored || beat.probes_sent != 0 || waits) w.u64(beat.stored.value_or(UINT64_MAX));
+    if (beat.stored || beat.probes_sent != 0 || waits) w.u64(beat.stored.value_or(kNotStored));
     if (beat.probes_sent != 0 || waits) w.u64(beat.probes_sent);
     if (waits) write_waits(w, beat);
     if (beat.witness) write_witness(w, *beat.witness);

@@ -1,7 +1,7 @@
 // Probes and their answers between two Motet nodes: they measure the link, and ask for and grant leases.
 //
-// On the wire a heartbeat is a hold cancel of a ring that cannot exist, with more bytes behind it. Corosync and older
-// releases of Motet drop it without a word.
+// On the wire a heartbeat is a hold cancel of a ring that cannot exist, with more bytes behind it. Corosync drops it
+// without a word.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -58,7 +58,7 @@ struct Heartbeat {
     std::uint64_t session = 0;              // tells the sender's process from those before and after it; never 0
     Probe probe;
     // Of an answer: granted for so long from Probe::sent; 0: not granted. Of a probe: the longest lease that the sender
-    // would count; 0 up to release 0.5.
+    // would count.
     std::uint32_t lease_ms = 0;
     // The nodes to which the sender has a good link, ascending. Left out if the receiver has said that it has this list.
     std::optional<std::vector<NodeId>> reachable;
@@ -67,11 +67,10 @@ struct Heartbeat {
     // Of a quorate sender its own ring, while that stands and unless the receiver is quorate in it.
     // Of another sender, a ring that it hears.
     std::optional<QuorateRing> quorate_ring;
-    // The ring sequence on the sender's disk. Up to release 0.4 a node says nothing, and stores each before it uses it.
+    // The ring sequence on the sender's disk. It is empty until the sender has looked at its disk.
     std::optional<std::uint64_t> stored;
-    std::uint64_t probes_sent = 0;  // to the receiver so far; only beside `reachable`, and 0 up to release 0.4
+    std::uint64_t probes_sent = 0;  // to the receiver so far; only beside `reachable`
 
-    // Up to release 0.5 a heartbeat has none of these.
     bool ended = false;  // the sender's process ends, and its clients can read that it has no quorum
     Wait wait;           // of a probe: a node outside the sender's ring may hold a lease from it for so long
     // Of the answer to such a probe: the last processes that have ended; and, unless it is empty, all nodes that can be
@@ -79,7 +78,7 @@ struct Heartbeat {
     std::vector<Ended> ended_sessions;
     std::vector<NodeId> may_be_quorate;
     std::optional<WitnessReport> witness;
-    // Of the answer to a probe that was overtaken: the highest number of that session that has come. 0 up to release 0.6.
+    // Of the answer to a probe that was overtaken: the highest number of that session that has come.
     std::uint64_t highest_probe = 0;
 };
 

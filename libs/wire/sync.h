@@ -22,7 +22,7 @@ struct SyncBarrier {
 struct ServiceBuild {
     RingId ring;
     BoundedVector<std::uint32_t, kServiceBuildEntriesMax> services;  // ascending when we send; each below kServicesMax
-    std::uint32_t features = 0;  // sync::Feature; in bytes that Corosync leaves to chance
+    std::uint32_t features = 0;  // sync::kOwnFeatures; in bytes that Corosync leaves to chance
 };
 
 // A message of group "sync" is told apart by decode_service_header(...)->id.

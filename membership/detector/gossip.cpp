@@ -10,7 +10,7 @@ void Gossip::stamp(wire::Heartbeat& beat, const Peers& peers, Instant now) const
 }
 
 bool Gossip::take(const wire::Heartbeat& beat, Report& report) const {
-    report.stored = beat.stored.value_or(UINT64_MAX);
+    report.stored = beat.stored.value_or(0);
     const bool had_ring = std::exchange(report.quorate_ring, beat.quorate_ring).has_value();
     // This node may be the only one through which two quorate rings hear of each other.
     return beat.quorate_ring && !had_ring && !leases_.quorate();
@@ -50,7 +50,7 @@ std::optional<wire::QuorateRing> Gossip::ring_outside(const Peers& peers) const 
 bool Gossip::is_stored(std::uint64_t ring_seq, const Peers& peers) const {
     std::vector<NodeId> nodes = leases_.members();
     const auto behind = [&](NodeId node) {
-        if (node == file_.holder) return stored_.value_or(UINT64_MAX) < ring_seq;
+        if (node == file_.holder) return stored_.value_or(0) < ring_seq;
         return peers.at(node).heartbeats && peers.at(node).report.stored < ring_seq;
     };
     if (std::erase_if(nodes, behind) == 0) return true;

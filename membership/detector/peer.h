@@ -42,7 +42,7 @@ struct Peer {
     Instant lost_at;  // when that last ended; zero: never
     bool considered() const { return considered_since != kNever; }
     std::uint32_t votes = 1;
-    bool heartbeats = false;  // false for Corosync, older releases of Motet, and nodes that have never been heard
+    bool heartbeats = false;  // false for Corosync, and for nodes that have never been heard
     bool urgent = false;      // there is news for it: the next probe does not wait for its turn
     // Why this node has left a ring with it, if it has shared none with it since.
     wire::Departure left = wire::Departure::none;

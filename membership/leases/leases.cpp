@@ -96,7 +96,7 @@ void Leases::on_probe(const wire::Heartbeat& probe, bool usable, wire::Heartbeat
     revise(from, peer, [&](GrantedLease& granted) {
         if (probe.released) granted.release();
         if (!probe.wants_lease || !peer.member() || !usable) return;
-        const Duration both = probe.lease_ms == 0 ? length() : std::min(length(), milliseconds(probe.lease_ms));
+        const Duration both = std::min(length(), milliseconds(probe.lease_ms));
         granted.grant(now, both, peer.probes_sent);
         answer.lease_ms = in_ms(both);
     });

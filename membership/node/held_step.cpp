@@ -12,9 +12,9 @@ void HeldStep::hold(Step step, Instant now) {
     if (step.service == sync::kQuorum) return;
     if (step.service == sync::kMotet) return leases_.publish(now, true);
     for (const NodeId member : totem_.members()) {
-        heartbeats_.takes_part(member, sync_.has(member, sync::kLeases));
+        heartbeats_.takes_part(member, sync_.is_motet(member));
         // What runs there now holds no lease, and would never give one back.
-        if (!sync_.has(member, sync::kLeases)) leases_.inherit(member, {});
+        if (!sync_.is_motet(member)) leases_.inherit(member, {});
     }
     witness_.ask_soon(now);
 }
@@ -25,9 +25,7 @@ void HeldStep::compare_version(ByteView message, bool foreign_order) {
     if (told && wire::cmap::config_version(*told) > config_.config_version) version_ = Version::outdated;
 }
 
-leases::Wait HeldStep::granted() const {
-    return leases_.wait(sync_.all_have(sync::kInheritedLeases) && leases_.minds_inherited());
-}
+leases::Wait HeldStep::granted() const { return leases_.wait(sync_.all_motet() && leases_.minds_inherited()); }
 
 // A majority does not merge meanwhile: until it has counted itself quorate it would admit nodes with bad links.
 // But Corosync gives no lease back, and only a common ring shows that it holds none.

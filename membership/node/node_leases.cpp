@@ -68,9 +68,9 @@ void Node::on_heartbeat(ByteView frame) {
     }
 }
 
-// Once this node has synchronised, every member has read the features of all, and renews.
+// Once this node has synchronised, every member knows whether all run Motet, and renews then.
 void Node::token_visits(wire::Token& token, std::uint32_t stable) {
-    if (sync_.all_have(sync::kTokenLeases))
+    if (sync_.all_motet())
         leases_.token_visits(totem_.members(), sync_.complete(), token.lease, now_);
     else
         token.lease = {};

@@ -73,8 +73,7 @@ void EarlyWarnings::look(const node::Node& node, std::span<const transport::Link
         watched.member = peer.member;
         watched.outside_since = added || peer.member ? now : std::max(watched.outside_since, peer.session_since);
         watched.parted_for_links = blames_links(peer.report.departure) || blames_links(peer.left);
-        // The heartbeats of 0.3 say nothing of quorum. Every node with this feature does.
-        const bool tells = counted && peer.member && node.sync().has(id, sync::kInheritedLeases);
+        const bool tells = counted && peer.member && node.sync().is_motet(id);
         const bool inquorate = tells && !peer.report.quorate;
         watched.inquorate_since = inquorate ? std::min(watched.inquorate_since, now) : kNever;
         watched.lacks_quorum = inquorate && peer.report.at - watched.inquorate_since > kSettle;

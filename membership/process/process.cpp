@@ -29,10 +29,7 @@ void Process::unicast(NodeId to, ByteView frame) {
 }
 
 bool Process::store_ring_sequence(std::uint64_t seq) {
-    // Release 0.4 gives out the tokens of locks as if every member's disk had the sequence, and does not tell of its own.
-    const auto relies_on_disks = [](const auto& peer) { return peer.second.report.stored == UINT64_MAX; };
-    const bool stored = ring_file_->store(seq) &&
-                        (seq <= ring_file_->stored() || std::ranges::none_of(node_->heartbeats().peers(), relies_on_disks));
+    const bool stored = ring_file_->store(seq);
     disk_behind_since_ = stored ? kNever : std::min(disk_behind_since_, now_);
     return stored;
 }

@@ -22,7 +22,7 @@ struct GrantFile::Page {
     };
     std::array<char, 40> boot_id;  // for a directory that is on a disk after all
     std::array<Entry, kNodesMax> entries;
-    std::int64_t made_ns;  // 0 in the shorter file of release 0.4
+    std::int64_t made_ns;  // 0 in a stored file that ends before it
 };
 
 Result<GrantFile> GrantFile::open(const std::string& runtime_dir, Instant last_grant) {

@@ -60,7 +60,7 @@ void Sync::regular(RingId ring, std::span<const NodeId> members, Output& out) {
     std::vector<NodeId> sorted(members.begin(), members.end());
     std::sort(sorted.begin(), sorted.end());
     members_.clear();
-    for (const NodeId node : sorted) members_.push_back({node, false, 0});
+    for (const NodeId node : sorted) members_.push_back({.node = node});
 
     phase_ = Phase::build;
     to_do_ = 0;  // filled by the builds as they are delivered, our own too, so that it is the same everywhere
@@ -120,7 +120,7 @@ void Sync::on_build(Member& from, ByteView body, bool foreign_order, Output& out
     for (const std::uint32_t service : build->services) {
         if (service >= wire::kServicesMax) continue;  // the decoder's rule; a shift must not depend on it
         to_do_ |= bit(service);
-        if (service == kMotet) from.features = build->features != 0 ? build->features : kImpliedFeatures;
+        if (service == kMotet) from.motet = true;
     }
     from.heard = true;
     if (!all_heard()) return;
@@ -188,19 +188,17 @@ void Sync::leave_step(Output& out) {
 void Sync::finish(Output& out) {
     phase_ = Phase::idle;
     stopped_ = false;
-    out.sync_complete(ring_, all_have(kMotetRing));
+    out.sync_complete(ring_, all_motet());
     if (leaving_) stop_clients(out);
 }
 
 bool Sync::complete() const { return begun_ && phase_ == Phase::idle && !stopped_; }
 std::uint64_t Sync::dropped() const { return dropped_; }
 
-bool Sync::all_have(Feature feature) const {
-    return !members_.empty() && std::all_of(members_.begin(), members_.end(), [feature](const Member& m) { return (m.features & feature) != 0; });
-}
+bool Sync::all_motet() const { return !members_.empty() && std::ranges::all_of(members_, &Member::motet); }
 
-bool Sync::has(NodeId member, Feature feature) const {
-    return std::any_of(members_.begin(), members_.end(), [=](const Member& m) { return m.node == member && (m.features & feature) != 0; });
+bool Sync::is_motet(NodeId member) const {
+    return std::ranges::any_of(members_, [member](const Member& m) { return m.node == member && m.motet; });
 }
 
 std::string Sync::describe() const {

@@ -11,20 +11,13 @@
 
 namespace motet::sync {
 
-// Service ids of Corosync that take part in synchronisation, and ours. Releases 0.1 and 0.2 list 40 instead of kMotet,
-// and would go on too early without a node that they took for their like.
+// Service ids of Corosync that take part in synchronisation, and ours. A node that lists kMotet runs Motet.
 inline constexpr std::uint32_t kCmap = 0, kCpg = 2, kQuorum = 3, kVotequorum = 5, kMotet = 31;
 
-// What a node can do beyond Corosync. It states each in its service build, so that a new one needs no new service id, and
-// a ring of two releases keeps all that both have. A bit never changes its meaning.
-enum Feature : std::uint32_t {
-    kLeases = 1,       // it takes part in heartbeats
-    kMotetRing = 2,    // if all members do: cut messages are restarted, losses repaired quickly, and reloads agreed on
-    kInheritedLeases = 4,  // if all members do: what an earlier process has granted is waited out, unless a quorate ring is heard
-    kTokenLeases = 8,      // if all members do: the token renews leases
-};
-inline constexpr std::uint32_t kOwnFeatures = kLeases | kMotetRing | kInheritedLeases | kTokenLeases;
-inline constexpr std::uint32_t kImpliedFeatures = kLeases | kMotetRing;   // of release 0.3, which lists kMotet and states none
+// What a node states in its service build that it can do beyond Corosync. Every Motet node has all four, but a neighbour may
+// still test them one by one: 1 heartbeats and leases, 2 the rules of a Motet ring, 4 waiting out inherited leases, and 8
+// renewing leases by the token. A bit never changes its meaning.
+inline constexpr std::uint32_t kOwnFeatures = 1 | 2 | 4 | 8;
 
 // One synchronisation, for telling late answers of a service from present ones. Never 0.
 using Round = std::uint64_t;
@@ -66,8 +59,8 @@ public:
     // "complete", or "waiting in step 2 (process) for nodes 1 3": for status and logs.
     std::string describe() const;
     // By the service builds of the present or last completed ring.
-    bool all_have(Feature feature) const;
-    bool has(NodeId member, Feature feature) const;
+    bool all_motet() const;
+    bool is_motet(NodeId member) const;
 
 private:
     enum class Phase : std::uint8_t { idle, build, process, barrier };
@@ -79,7 +72,7 @@ private:
     struct Member {
         NodeId node = 0;
         bool heard = false;                  // in the present phase
-        std::uint32_t features = 0;
+        bool motet = false;
     };
 
     void on_build(Member& from, ByteView body, bool foreign_order, Output& out);

@@ -26,7 +26,7 @@ bool Core::carries_list(const Frame& carrier, ByteView& bits) const {
     return true;
 }
 
-// The same nodes for all who come from the old ring and finish this recovery. An older release tells no list, and behind a
+// The same nodes for all who come from the old ring and finish this recovery. Corosync tells no list, and behind a
 // hole it hears only those who come along: then nobody hears others.
 NodeSet Core::complete_now() const {
     NodeSet along, told, nodes;

@@ -1,5 +1,5 @@
 // Corosync's flow control: how many frames a node may send in one visit of the token, and what it reports on the token.
-// Among Motet nodes congestion.h decides instead; the report is still made, for older releases.
+// Among Motet nodes congestion.h decides instead. The report is still made, because the token has its fields.
 #pragma once
 #include <cstdint>
 

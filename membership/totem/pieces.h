@@ -1,7 +1,7 @@
 // Long frames that are repeated in pieces of one packet each. A frame of 40 packets arrives whole once in 700 tries where
 // 15 % are lost; the pieces of all tries add up, from whichever member they come.
 //
-// Like a heartbeat, a piece is a hold cancel of a ring that cannot exist, which Corosync and older releases drop. Behind
+// Like a heartbeat, a piece is a hold cancel of a ring that cannot exist, which Corosync drops. Behind
 // that: the frame's ring, its number, its size and the piece's offset in it, and then the bytes.
 #pragma once
 #include <cstddef>

@@ -48,7 +48,7 @@ TEST_F(GrantFileTest, AfterItsLossOneWholeLeaseIsWaitedOut) {
     EXPECT_EQ(granted(2), kStart + kLongest);
 }
 
-TEST_F(GrantFileTest, TheShorterFileOfAnEarlierReleaseKeepsItsGrants) {
+TEST_F(GrantFileTest, AStoredFileWithoutItsLastFieldKeepsItsGrants) {
     GrantFile::open(dir, kMade)->store(2, kStart + seconds(3));
     std::filesystem::resize_file(dir + "/leases", 40 + 16 * kNodesMax);
     EXPECT_EQ(granted(2), kStart + seconds(3));

@@ -158,17 +158,6 @@ TEST_F(Pair, BothEndsTakeTheShorterLength) {
     EXPECT_GT(a_->leases.wait(false).until, b_->counts_peer_until());
 }
 
-TEST_F(Pair, AProbeThatNamesNoLengthGetsThatOfTheGranter) {
-    a_.emplace(1, 12, kTimeout * 10);
-    form();
-    now_ = now_ + kTimeout / 8;
-    b_->on_time(now_);
-    wire::Heartbeat probe = b_->sent.back();
-    probe.lease_ms = 0;
-    a_->beats.on_heartbeat(probe, now_);
-    EXPECT_EQ(a_->sent.back().lease_ms, kTimeout.ms() * 10);
-}
-
 TEST_F(Pair, NoLeaseIsLongerThanTheDiskSays) {
     a_->leases.on_stored_length(kTimeout / 4);
     pass(kTimeout * 2);

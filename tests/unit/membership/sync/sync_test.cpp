@@ -150,7 +150,7 @@ TEST(Sync, TheServiceBuildIsByteForByteTheRecordedOneWithOurIdAdded) {
     wire::ServiceBuild build = *theirs;
     build.ring = {1, 5};
     build.services.push(kMotet);
-    build.features = kOwnFeatures;
+    build.features = 0xf;  // neighbours test these bits
     wire::encode_service_build(build, expected);
     ASSERT_EQ(node.sent.size(), 1u);
     EXPECT_EQ(node.sent.front(), expected);
@@ -181,7 +181,7 @@ TEST(Sync, StepsOfServicesNobodyServesHereGetABarrierAtOnce) {
     }
     EXPECT_EQ(node.sent.size(), 6u);
     EXPECT_EQ(node.log.back(), "complete 8 mixed");
-    EXPECT_FALSE(node.sync.all_have(kMotetRing));
+    EXPECT_FALSE(node.sync.all_motet());
 }
 
 TEST(Sync, ABarrierWaitsForTheServiceAndIgnoresLateAnswers) {
@@ -327,13 +327,13 @@ TEST(Sync, RestartIsAskedForOnlyIfEveryMemberListsIt) {
     Cluster cluster(2, {kCpg});
     cluster.form(4, {1, 2}, {});
     cluster.run({1, 2});
-    EXPECT_TRUE(cluster[1].sync.all_have(kMotetRing));
+    EXPECT_TRUE(cluster[1].sync.all_motet());
     TestNode& node = cluster[1];
     const Nodes members = {1, 2};
     const RingId ring{1, 8};
     node.sync.transitional({1, 4}, members, node);
     node.sync.regular(ring, members, node);
-    EXPECT_FALSE(node.sync.all_have(kMotetRing));
+    EXPECT_FALSE(node.sync.all_motet());
     node.sync.deliver(1, build(ring, {2, 40}), false, node);
     node.sync.deliver(2, build(ring, {2}), false, node);
     for (int step = 0; step < 2; ++step) {
@@ -343,16 +343,16 @@ TEST(Sync, RestartIsAskedForOnlyIfEveryMemberListsIt) {
     EXPECT_EQ(node.log.back(), "complete 8 mixed");
 }
 
-TEST(Sync, FeaturesAreAgreedOnOneByOne) {
+TEST(Sync, AMemberRunsMotetIfItListsThatService) {
     TestNode node(1, {kCpg});
     const Nodes members = {1, 2, 3, 4};
     const RingId ring{1, 8};
     node.sync.regular(ring, members, node);
-    node.sync.deliver(2, build(ring, {2, kMotet}), false, node);                   // release 0.3
-    node.sync.deliver(3, build(ring, {2, kMotet}, kLeases | 0x100), false, node);  // a later one
-    node.sync.deliver(4, build(ring, {2}, kOwnFeatures), false, node);             // Corosync, with whatever was in those bytes
-    EXPECT_TRUE(node.sync.has(2, kLeases) && node.sync.has(2, kMotetRing) && node.sync.has(3, kLeases));
-    EXPECT_FALSE(node.sync.has(3, kMotetRing) || node.sync.has(4, kLeases) || node.sync.has(2, kInheritedLeases));
+    node.sync.deliver(2, build(ring, {2, kMotet}, kOwnFeatures), false, node);
+    node.sync.deliver(3, build(ring, {2, kMotet}, kOwnFeatures | 0x100), false, node);  // with a feature that is unknown here
+    node.sync.deliver(4, build(ring, {2}, kOwnFeatures), false, node);                  // Corosync, with whatever was in those bytes
+    EXPECT_TRUE(node.sync.is_motet(2) && node.sync.is_motet(3));
+    EXPECT_FALSE(node.sync.is_motet(4));
 }
 
 }  // namespace

@@ -55,7 +55,7 @@ TEST_F(Complete, WhoGoesOnWithItDeliversTheSame) {
         EXPECT_EQ(net.node(node).texts(), std::vector<std::string>{kBehind}) << "node " << node;
 }
 
-// Node 3 is an older release: it drops the lists of the others and tells none.
+// Node 3 is Corosync: it drops the lists of the others and tells none.
 TEST_F(Complete, BesideAnOlderReleaseNobodyHearsMoreThanIt) {
     lose_a_message();
     net.drop = [this](NodeId from, NodeId to, ByteView frame) {
