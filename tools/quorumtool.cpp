@@ -180,7 +180,7 @@ private:
         if (votequorum_ != 0) {
             if (const cs_error_t e = votequorum_getinfo(votequorum_, local_node(), &info); e == CS_OK) {
                 show_votes(info);
-            } else if (e != CS_ERR_TRY_AGAIN) {   // a worker of release 0.3 says so between the loss of quorum and the next ring
+            } else if (e != CS_ERR_TRY_AGAIN) {   // a busy worker is no failure
                 std::fprintf(stderr, "votequorum_getinfo FAILED: %s\n", cs_strerror(e));
                 return kFailure;
             }

@@ -1,16 +1,12 @@
-// What motetctl can learn only from the words of an earlier release or of another program.
+// What motetctl can learn only from the words of another program.
 #pragma once
 #include <array>
 #include <string_view>
 
 namespace motet::ctl::fixed {
 
-// The agent of 0.3 has no other sign for an order that it does not know.
-inline constexpr std::string_view kUnknownOrder = "no such request";
-
-// An agent that could not become root says the first as a line of its own. That of 0.5 has only the second, in its errors.
-inline constexpr std::string_view kLacksRoot = "motetctl agent: not root\n",
-                                  kNeedsRoot = "needs root, or a user whom sudo lets run motetctl";
+// An agent that could not become root says this as a line of its own.
+inline constexpr std::string_view kLacksRoot = "motetctl agent: not root\n";
 
 // ssh ends with one status whatever has failed. After these, it may get in if it can ask a question.
 inline constexpr std::array<std::string_view, 2> kSshDenials{"Permission denied", "Host key verification"};

@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import TOP, Checks, Cluster, Member, alive, binary, tree, wait_for
+from harness import TOP, Checks, Cluster, alive, binary, tree, wait_for
 from harness.processes import name_of
 
 MEMBER, READER = 60001, 60002
@@ -212,13 +212,6 @@ def left_running():
     checks.that("a lock that is lost meanwhile is no success", status == 75 and "may have been lost" in complaint, (status, complaint))
 
 
-def beside_release_0_3():
-    older = Member(cluster.node(2), "older", 60, 1, group="motet-locks")
-    status, complaint = ended(lock(1, "note wrong", "--timeout", 2))
-    older.process.kill()
-    checks.that("a process in the group of the older locks is waited for, and named", status == 1 and "on node 2" in complaint, complaint)
-
-
 def roles():
     checks.that("a member with the group motet-locks takes a lock", ended(lock(1, "note member", user=MEMBER)) == (0, ""))
     status, complaint = ended(lock(1, "note wrong", user=READER))
@@ -259,7 +252,6 @@ with Cluster(3, extra=CONFIG) as cluster:
     like_flock()
     nothing_outlives()
     left_running()
-    beside_release_0_3()
     if IS_ROOT:
         roles()
     else:

@@ -9,10 +9,12 @@ import time
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, freeze, tree, wait_for
+from harness import Checks, Cluster, binary, freeze, tree, wait_for
 from harness.processes import signal_all
 
 SLOW = ("motet-sam", "motet-quorum", "motet-cpg", "motet-membership")
+USER = 60001
+ITS_RIGHTS = f"uidgid: [{{uid: {USER}, role: member, cpg_groups: motet-locks}}]"
 
 checks = Checks()
 
@@ -25,21 +27,13 @@ def noted():
     return notes.read_text().split()
 
 
-def stays_in_queue(observer, ring):
-    """A newcomer of 0.4 gives the old command time to end only if the ring has changed."""
-    wait_for("the end of the hold", lambda: len(observer.status()["cpg"]["groups"]) < 2, 30)
-    page = observer.status()["cpg"]
-    queued = [group["name"] for group in page["groups"]] == ["motet-locks/queue/job"]
-    checks.that("at a stop the holder leaves the queue only with its node", queued or page["ring"] != ring, page)
-
-
 def stop_in_order(slow):
     """The holder ignores SIGTERM. The next asks only when the lock shows no holder, so it has not seen that one go."""
     notes.write_text("")
     first, second = cluster.node(1), cluster.node(2)
     holder = lock(first, ["--untraced", "--lease", 4, "job"], "trap '' TERM; for i in $(seq 3000); do note old; sleep 0.01; done")
     wait_for("the holder", noted, 30)
-    pid, ring = first.pids()[slow], second.status()["cpg"]["ring"]
+    pid = first.pids()[slow]
     wait_for("the holder's groups in the status", lambda: len(second.status()["cpg"]["groups"]) > 1, 30)
     freeze(pid)
     if slow == "motet-quorum":  # the holder is to be waiting for its answer
@@ -50,8 +44,6 @@ def stop_in_order(slow):
         for _ in range(3000):
             if "holds" not in second.ctl("lock", "--list").stdout:
                 break
-    if slow == "motet-sam":
-        stays_in_queue(second, ring)
     follower = lock(second, ["job"], "note new; sleep 0.1; note new")
     status = holder.wait(60)
     signal_all([pid], signal.SIGCONT)
@@ -73,6 +65,26 @@ def killed_before_a_newcomer():
     checks.that("a newcomer gives a holder that has vanished its second", status == 0 and time.monotonic() - killed >= 1, status)
 
 
+def rights_taken_away():
+    """No new ring follows, so only the holder's lost connection makes the newcomer wait."""
+    notes.write_text("")
+    notes.chmod(0o666)
+    first, second = cluster.node(1), cluster.node(2)
+    script = f"trap '' TERM; for i in $(seq 3000); do echo old >>{notes}; sleep 0.01; done"
+    as_user = ("/usr/bin/setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups")
+    holder = first.client(*as_user, binary("motetctl"), "lock", "job", "--", "sh", "-c", script)
+    wait_for("the holder", noted, 30)
+    for node in cluster.nodes:
+        Path(node.config).write_text(Path(node.config).read_text().replace(ITS_RIGHTS, ""))
+    first.client("corosync-cfgtool", "-R")
+    for _ in range(3000):
+        if "job" not in second.ctl("lock", "--list").stdout:
+            break
+    follower = lock(second, ["job"], "note new; sleep 0.1; note new")
+    in_turn = follower.wait(60) == 0 and holder.wait(60) == 75 and noted()[-2:] == ["new", "new"]
+    checks.that("a user loses the right to lock: the old command has ended before the next begins", in_turn, noted()[-9:])
+
+
 def split_pair():
     cluster.sh("isolate", 2)
     cluster.wait_members(1)
@@ -92,9 +104,10 @@ def split_pair():
     checks.that("the next token is above both", int(token) > max(tokens), (token, tokens))
 
 
-with Cluster(3, extra="quorum: {provider: corosync_votequorum}", token=2000) as cluster:
+with Cluster(3, extra="quorum: {provider: corosync_votequorum}\n" + ITS_RIGHTS, token=2000) as cluster:
     notes = Path(cluster.write("notes", ""))
     killed_before_a_newcomer()
+    rights_taken_away()
     for name in SLOW:
         stop_in_order(name)
 with Cluster("mm", token=1000, token_coefficient=0, quorum="two_node: 1") as cluster:

@@ -1,4 +1,4 @@
-// Words that earlier releases or other programs have fixed, and that motetctl has to go by.
+// Words that stored files, other nodes or other programs have fixed, and that motetctl has to go by.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -18,9 +18,7 @@ TEST(FixedWords, OfTheSupervisorsStatus) {
 }
 
 TEST(FixedWords, OfOtherAgentsAndTheirFiles) {
-    EXPECT_EQ(fixed::kUnknownOrder, "no such request");
     EXPECT_EQ(fixed::kLacksRoot, "motetctl agent: not root\n");
-    EXPECT_EQ(fixed::kNeedsRoot, "needs root, or a user whom sudo lets run motetctl");
     EXPECT_STREQ(change::kAccessOf, "access to ");
     const std::string comment = "Removed by motetctl: node 3 gamma 192.0.2.3";
     const std::vector<change::Node> removed = change::removed_in("# " + comment + "\n");

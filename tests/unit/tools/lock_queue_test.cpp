@@ -76,7 +76,6 @@ TEST(LockQueue, TheLeaseMustBeGood) {
     };
     EXPECT_EQ(with([](Lease&) {}), Turn::ours);
     EXPECT_EQ(with([](Lease& lease) { lease.quorate = false; }), Turn::no_quorum);
-    EXPECT_EQ(with([](Lease& lease) { lease.older_release = true; }), Turn::older_release);
     EXPECT_EQ(with([](Lease& lease) { lease.ring += 4; }), Turn::settling);
     EXPECT_EQ(with([](Lease& lease) { lease.since = kNow - kEnding; }), Turn::settling);
     EXPECT_EQ(with([](Lease& lease) { lease.until = kNow; }), Turn::settling);

@@ -95,7 +95,7 @@ TEST(Timing, ReadsWhatMembershipPublishes) {
 TEST(Timing, AProcessThatPublishesNoneIsNamed) {
     const Printed printed = print_timing(measured_of({}, {}), true);
     EXPECT_FALSE(printed.ok);
-    EXPECT_NE(printed.text.find("older release"), std::string::npos);
+    EXPECT_NE(printed.text.find("motet-membership has published no times"), std::string::npos);
 }
 
 }  // namespace

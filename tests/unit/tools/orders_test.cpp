@@ -26,7 +26,7 @@ TEST(Orders, EveryActionIsReadAsTheKindThatWasWritten) {
     }(std::make_index_sequence<std::variant_size_v<Action>>());
 }
 
-TEST(Orders, AreThoseOfReleaseSix) {
+TEST(Orders, KeepTheirFields) {
     const std::vector<std::pair<Action, std::string>> orders{
         {act::Look{.secrets = true}, R"("do": "look", "flag": true)"},
         {act::Reload{.untried = true}, R"("do": "reload-ring", "flag": true)"},
@@ -54,6 +54,13 @@ TEST(Orders, AreThoseOfReleaseSix) {
             for (const auto& [name, value] : expected.items()) EXPECT_EQ(sent.value(name, ctl::Json()), value) << line;
         }
     }
+}
+
+TEST(Orders, AReplySaysWhatTheAgentCanDo) {
+    Reply reply;
+    reply.seen.pacemaker_tools = true;
+    const ctl::Json said = ctl::Json::parse(ctl::line_of(reply));
+    for (const char* name : {"knows_witnesses", "tries_links", "edits_cib"}) EXPECT_TRUE(said.value(name, false)) << name;
 }
 
 }  // namespace

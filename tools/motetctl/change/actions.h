@@ -151,9 +151,6 @@ struct StartPacemaker {
 struct StartDependents {};  // the enabled units that need the engine, and so have stopped with it
 struct Settle {             // waits until Pacemaker is online
     bool idle = false;
-    // Only release 0.5 also waits for these resources, or for those that ran before Pacemaker's stop here.
-    Words resources = {};
-    bool earlier_resources = false;
     void print(Script& script) const;
 };
 struct Forget {  // answers with the nodes that Pacemaker has not seen stopped

@@ -8,9 +8,9 @@
 namespace motet::change {
 
 struct Reply {
-    // refused: the agent has answered with an error; older: its motetctl does not know the request;
+    // refused: the agent has answered with an error; missing: motetctl is not installed there;
     // sudo: it does not start the agent, or ssh is denied to a command that was started by sudo
-    enum class Failure : std::uint8_t { none, refused, ssh, older, missing, sudo } failure = Failure::none;
+    enum class Failure : std::uint8_t { none, refused, ssh, missing, sudo } failure = Failure::none;
     std::string error = {};
     Seen seen = {};
     Words names = {};

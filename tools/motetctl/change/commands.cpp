@@ -148,11 +148,7 @@ int print_witness_key(const Invocation& invocation) {
                               : !file.fault.empty() ? file.fault
                                                     : "this node's file names no witness; see motetctl witness add";
     const change::Contents files{{}, file.settings.value_or(change::Settings()), file.key};
-    // A membership process of release 0.5 does not know which key has worked, and its line has to replace any.
-    const bool older = here.seen.running && !here.seen.tries_links;
-    const Words used = older                           ? Words()
-                       : here.seen.witness_key.empty() ? keys_used_at_rest(files, file.self)
-                                                       : Words{here.seen.witness_key};
+    const Words used = here.seen.witness_key.empty() ? keys_used_at_rest(files, file.self) : Words{here.seen.witness_key};
     const Result<std::string> line =
         file.settings && change::has_witness(*file.settings) ? witness_key(files, used) : Error{fault};
     if (!line) return refuse(invocation, "witness key", line.error().text);

@@ -108,12 +108,7 @@ Goal Reloads::plan_trial(const Transition& next) {
         if (const Index machine = survey_.machine_of(*is); among(next.staying, machine)) goal.watched.push_back(machine);
     }
     if (!loses_link || goal.with.size() < 2) return {};
-    const Indexes unable = survey_.those(goal.watched, [](const Machine& one) { return !one.seen.tries_links; });
-    if (!unable.empty())
-        plan_.notes.push_back(
-            formatted("Links change, and are not tried, because {} runs a membership process of an earlier release.",
-                      survey_.names(unable)));
-    else if (goal.watched.size() < goal.with.size())
+    if (goal.watched.size() < goal.with.size())
         plan_.notes.emplace_back("Links change, and are not tried before the reload, because a member was not reached.");
     else if (plan_.trial.orders.empty())
         for (const Index machine : goal.watched)
@@ -182,12 +177,9 @@ bool Reloads::reload(Transition& next, bool is_first) {
     stage.undo.push_back(plan_.undoing_of(stop, formatted("Starting {} again", survey_.names(next.leaving))));
     plan_.append(stage);
 
-    Presence presence{present_, present_};
-    for (const Index machine : next.joining) {
-        presence.staying.erase(next.ids.at(machine));
-        presence.reuses_id = presence.reuses_id || next.before.node(next.ids.at(machine));
-    }
-    plan_witness(survey_, next.before, wanted, presence, new_key, plan_);
+    const bool reuses_id = std::ranges::any_of(
+        next.joining, [&](Index machine) { return next.before.node(next.ids.at(machine)).has_value(); });
+    plan_witness(survey_, next.before, wanted, {present_, reuses_id}, new_key, plan_);
     // Only now: a removal that is called off must leave a node that boots into its cluster.
     if (!only_leaving.empty())
         plan_.append({.steps = {step_for(only_leaving, act::StopEngine{.disables = true},
@@ -241,7 +233,8 @@ Step Reloads::forget_removed(const Indexes& nodes) {
         return one.seen.has_cib && one.seen.pacemaker.installed && !has_joined(one.index);
     });
     const bool can_edit =
-        survey_.those(stored, [](const Machine& one) { return one.seen.pacemaker.active || !one.seen.edits_cib; }).empty();
+        survey_.those(stored, [](const Machine& one) { return one.seen.pacemaker.active || !one.seen.pacemaker_tools; })
+            .empty();
     std::map<NodeId, std::string> known = survey_[teller.value_or(survey_.reference)].seen.cib_nodes;
     // An earlier run may have reached the CIB and not the controller.
     for (const Node& node : teller ? survey_.removed() : std::vector<Node>())

@@ -13,8 +13,8 @@ namespace motet::change {
 using ctl::NodeIds;
 using Files = std::map<std::string, std::string>;  // contents by name
 
-// With a path behind it, the name of the fetched file that holds "USER GROUP MODE" of that one. The agents of other
-// releases use the same.
+// With a path behind it, the name of the fetched file that holds "USER GROUP MODE" of that one. It passes between
+// agents, so it cannot change.
 inline constexpr const char* kAccessOf = "access to ";
 
 struct File {
@@ -48,8 +48,8 @@ struct Managed {
     // The nodes of each resource but fence devices, and of its primaries under a name of their own; 0 is a remote node.
     std::map<std::string, std::vector<NodeId>> instances = {};
     std::set<std::string> disabled = {};  // of those names
-    std::set<std::string> failed = {};    // of those names, on any node; release 0.6 does not tell them
-    std::set<std::string> stopped = {};   // the resources without an instance; releases up to 0.7 do not tell them
+    std::set<std::string> failed = {};    // of those names, on any node
+    std::set<std::string> stopped = {};   // the resources without an instance
     bool starting = false;                // a node or a Pacemaker has come or gone lately
 };
 
@@ -63,9 +63,7 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     std::string unfinished;  // the mark of a change that has not finished
 
     bool running = false, quorate = false, device_votes = false;
-    bool knows_witnesses = false;  // its membership process does
-    bool tries_links = false;      // likewise
-    // Of its witness. Up to release 0.5 a node tells none of these, and a witness has no identity.
+    // Of its witness. The identity is empty until one has answered, and for one that cannot store it.
     std::string witness_identity, witness_key;  // the fingerprint of the key that has last worked
     Words witness_at;                           // the addresses that answer
     bool witness_lacks_key = false;             // the key in force has not worked there yet
@@ -81,17 +79,16 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     int health = -1;
     Words troubles, trouble_names;
 
-    Unit engine, pacemaker, qdevice, sbd;  // release 0.4 does not tell the first
-    bool diskless_sbd = false;             // it runs, with the watchdog alone
-    unsigned watchdog_s = 0;               // of an sbd without a disk that runs or is enabled
+    Unit engine, pacemaker, qdevice, sbd;
+    bool diskless_sbd = false;  // it runs, with the watchdog alone
+    unsigned watchdog_s = 0;    // of an sbd without a disk that runs or is enabled
     bool has_cib = false, pacemaker_tools = false;
-    bool edits_cib = false;                   // its agent can take a node out of the stored one
     Words resources;                          // that its CIB defines
     std::map<NodeId, std::string> cib_nodes;  // their names
     Words remote_nodes;                       // and guests
     Words lockspaces;                         // of DLM, that it is in
     // Only for a look with names.
-    std::optional<Managed> managed;  // where Pacemaker runs and has its tools; not from release 0.5
+    std::optional<Managed> managed;  // where Pacemaker runs and has its tools
     bool has_primary = false;
     bool pacemaker_ends_dlm = false;            // its orderly stop here is likely to end the lockspaces
     std::map<std::string, Fencers> fencers;     // empty where no device is needed

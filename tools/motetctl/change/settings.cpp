@@ -16,7 +16,7 @@ namespace motet::change {
 namespace {
 
 constexpr std::string_view kNodePrefix = "nodelist.node.";
-// It stands in files that earlier releases have written, and their agents send and expect it.
+// It stands in stored files, and passes between agents, so it cannot change.
 constexpr std::string_view kRemoved = "Removed by motetctl: node ";
 
 std::uint64_t number_in(std::string_view text, std::uint64_t otherwise = 0) {

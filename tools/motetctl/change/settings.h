@@ -37,7 +37,7 @@ struct Settings {
     // As in a snapshot, but a node's keys have its id in the place of its position, and the cluster's key is left out.
     Keys keys;
     Keys resolved;  // host names
-    // The keys of uidgid have the ids of one machine. These are the names in its file; release 0.6 does not tell them.
+    // The keys of uidgid have the ids of one machine. These are the names in its file.
     Keys user_names;
 
     static Settings of(const config::Snapshot& snapshot);

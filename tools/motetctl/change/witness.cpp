@@ -27,13 +27,6 @@ bool is_same_witness(const Settings& one, const Settings& other) {
 // A node that misses the change would go on asking the old voter, or none.
 void guard_change(const Survey& survey, const Settings& before, const Settings& after, Plan& plan) {
     const Indexes nodes = survey.machines_of(before);
-    const Indexes older =
-        survey.those(nodes, [](const Machine& one) { return one.seen.running && !one.seen.knows_witnesses; });
-    if (has_witness(after) && !older.empty()) {
-        plan.refusal =
-            formatted("the membership process on {} knows no witness; upgrade there, and restart", survey.names(older));
-        plan.advice.push_back({kHere, {"cluster", "restart"}});
-    }
     if (const Indexes away = survey.those(nodes, [&](const Machine& one) { return !survey.is_member(one.index); });
         !away.empty())
         plan.dangers.push_back(
@@ -89,21 +82,16 @@ bool leads_to_present_one(Agents& agents, const Request& request, const Survey& 
 
 // Nodes that keep the earlier key lose nothing. The others have no vote from the reload until the key has arrived.
 void guard_new_key(const Survey& survey, const ctl::Rule& rule, const Presence& present, Plan& plan) {
-    const auto rests_on_it = [&](const NodeIds& nodes) {
-        return ctl::is_quorum(rule, nodes, true) && !ctl::is_quorum(rule, nodes, false);
-    };
-    const bool older_node = any_running(survey, [](const Seen& seen) { return seen.witness_key.empty(); });
-    const bool older_witness = survey[survey.reference].seen.witness_identity.empty();
-    if ((older_node && rests_on_it(present.staying)) || ((older_node || older_witness) && rests_on_it(present.afterwards)))
-        plan.dangers.push_back(
-            {Risk::lose_quorum,
-             formatted("quorum rests on the witness, which has no vote until it has the new key; upgrade {} first",
-                       older_node ? "and restart the nodes" : "the witness")});
-    if (older_witness && !older_node && present.reuses_id)
+    if (!survey[survey.reference].seen.witness_identity.empty()) return;
+    if (ctl::is_quorum(rule, present.afterwards, true) && !ctl::is_quorum(rule, present.afterwards, false))
+        plan.dangers.push_back({Risk::lose_quorum,
+                                "quorum rests on a witness without an identity, which has no vote until it has the new "
+                                "key; see motetctl status"});
+    if (present.reuses_id)
         plan.dangers.push_back(
             {Risk::lose_quorum,
              "a witness without an identity would take the old machine for the new one until it has the new key, and both "
-             "could be quorate; upgrade the witness first, or give the new node another name"});
+             "could be quorate; see motetctl status, or give the new node another name"});
 }
 
 }  // namespace

@@ -24,8 +24,8 @@ std::string is_a_node(const std::string& host, const Words& addresses, const std
 Result<std::vector<Settings>> witness_course(const Survey& survey, const Request& request, const Settings& before);
 
 struct Presence {
-    NodeIds staying, afterwards;  // in the ring during a reload, and when the new nodes have joined
-    bool reuses_id = false;       // a new machine has the id of one that leaves
+    NodeIds afterwards;      // in the ring when the new nodes have joined
+    bool reuses_id = false;  // a new machine has the id of one that leaves
 };
 // For the reload that is the plan's last stage so far.
 void plan_witness(const Survey& survey, const Settings& before, const Wanted& wanted, const Presence& present, bool new_key,

@@ -39,13 +39,9 @@ std::string why(cs_error_t error, const std::string& runtime_dir) {
     return formatted("the node refuses with error {}; see motetctl status", std::to_underlying(error));
 }
 
-std::string why(Turn turn, const std::optional<Process>& older) {
+std::string why(Turn turn) {
     if (turn == Turn::no_quorum) return "this node has no quorum; see motetctl quorum";
-    if (turn != Turn::older_release)
-        return "the ring is being formed, or is so new that a lost node may still hold the lock";
-    if (!older) return "a node of the ring runs Motet 0.3, whose locks this node cannot see; upgrade that node";
-    return formatted("process {} on node {} is a motetctl lock of Motet 0.3; stop it if it only serves", older->pid,
-                     older->node);
+    return "the ring is being formed, or is so new that a lost node may still hold the lock";
 }
 
 int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runtime_dir) {
@@ -66,7 +62,7 @@ int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runt
         if (result != CS_OK && !may_pass) return say(why(result, runtime_dir));
         has_answered = has_answered || result != CS_ERR_LIBRARY;
 
-        const std::string reason = result == CS_OK ? why(turn, contender->older_process()) : why(result, runtime_dir);
+        const std::string reason = result == CS_OK ? why(turn) : why(result, runtime_dir);
         const bool taken = result == CS_OK && turn == Turn::taken;
         const bool settles = result == CS_OK && (turn == Turn::settling || turn == Turn::join_anew);
         const Instant now = boot_time();

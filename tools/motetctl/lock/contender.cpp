@@ -56,15 +56,7 @@ cs_error_t Contender::look(Turn& turn, Instant limit) {
     }
     if (result != CS_OK) return result;
     turn = queue_->turn(lease_, boot_time());
-    older_process_.reset();
-    if (turn != Turn::ours) return CS_OK;
-    std::vector<Process> older;
-    result = queue_link_.members(std::string(cpg::kLocks), older, limit);
-    if (!older.empty()) {
-        older_process_ = older.front();
-        turn = Turn::older_release;
-    }
-    return result;
+    return CS_OK;
 }
 
 // The join of the holders' group is counted by every node, so the count behind it is above that of each earlier holder.

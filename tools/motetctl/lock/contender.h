@@ -13,8 +13,6 @@ public:
 
     // Does what can be done now. After an error or Turn::join_anew it takes another Contender.
     cs_error_t advance(Turn& turn);
-    // Of Turn::older_release: a process that keeps locks the older way, if that is the reason.
-    const std::optional<Process>& older_process() const { return older_process_; }
 
     // From Turn::ours on.
     const std::string& token() const { return token_; }
@@ -43,7 +41,6 @@ private:
     std::optional<Rivals> rivals_;  // from Turn::ours on
     bool queued_ = false;
     Lease lease_;
-    std::optional<Process> older_process_;
 };
 
 }  // namespace motet::ctl::lock

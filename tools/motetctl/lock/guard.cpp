@@ -111,8 +111,7 @@ private:
         if (running_) why_lost_ = why_lost(result);
         timer_.set(std::min(until_, boot_time()) + kEnding);
         hurry({});
-        // No new ring follows when a user's rights are taken away, so a newcomer of release 0.4 would not wait.
-        end(result == CS_ERR_ACCESS ? Duration{} : kEnding - kEnding / 5);
+        end(kEnding - kEnding / 5);
     }
 
     void extend(Instant asked) {

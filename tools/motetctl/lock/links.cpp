@@ -167,21 +167,10 @@ cs_error_t GroupLink::position(Position& out, Instant limit) {
     cpg::AbandonedReply abandoned;
     const cs_error_t result = ask(static_cast<std::uint16_t>(cpg::Request::position), ByteView{}, reply, limit);
     ByteView rest = reply;
-    if (result != CS_OK || !take(rest, said)) return result != CS_OK ? result : CS_ERR_LIBRARY;
-    (void)take(rest, abandoned);  // where a worker of release 0.4 does not tell, it may have been just now
+    if (result != CS_OK || !take(rest, said) || !take(rest, abandoned)) return result != CS_OK ? result : CS_ERR_LIBRARY;
     const auto age_ms = static_cast<std::int64_t>(std::min<std::uint64_t>(abandoned.age_ms, INT32_MAX));
     out = {said.ring_seq, said.holders, boot_time() - milliseconds(age_ms)};
     return CS_OK;
-}
-
-cs_error_t GroupLink::members(const std::string& group, std::vector<Process>& out, Instant limit) {
-    Bytes reply;
-    const cs_error_t result = ask(cpg::Request::membership, cpg::NameRequest{name_of(group)}, reply, limit);
-    ByteView rest = reply;
-    std::uint32_t count = 0;
-    if (result != CS_OK || !take(rest, count)) return result != CS_OK ? result : CS_ERR_LIBRARY;
-    for (cpg::MemberEntry entry; take(rest, entry);) out.push_back({entry.nodeid, entry.pid});
-    return out.size() == count ? CS_OK : CS_ERR_LIBRARY;
 }
 
 cs_error_t GroupLink::all_groups(std::vector<Membership>& out, Instant limit) {
@@ -220,7 +209,6 @@ cs_error_t QuorumLink::lease(Lease& out, Instant limit) {
     asked_ = result == CS_ERR_TIMEOUT ? std::optional(asked) : std::nullopt;
     if ((result = front(result, reply, said)) != CS_OK) return result;
     out = {.quorate = said.quorate != 0,
-           .older_release = said.older_release != 0,
            .ring = said.ring_seq,
            .since = boot_time() - milliseconds(said.age_ms),
            .until = asked + milliseconds(said.left_ms)};

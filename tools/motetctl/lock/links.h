@@ -61,7 +61,6 @@ public:
     bool has_joined() const { return joined_; }
 
     cs_error_t position(Position& out, Instant limit);
-    cs_error_t members(const std::string& group, std::vector<Process>& out, Instant limit);
     cs_error_t all_groups(std::vector<Membership>& out, Instant limit);
 
 private:

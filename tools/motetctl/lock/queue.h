@@ -36,16 +36,14 @@ struct View {
 // What the quorum service says.
 struct Lease {
     bool quorate = false;
-    bool older_release = false;  // a member of the ring keeps locks in another way
-    std::uint64_t ring = 0;      // its sequence
-    Instant since, until;        // of quorum in that ring; `until` unless it is renewed
+    std::uint64_t ring = 0;  // its sequence
+    Instant since, until;    // of quorum in that ring; `until` unless it is renewed
 };
 
 enum class Turn : std::uint8_t {
     settling,  // ends by itself: the ring is being formed, or kGrace is not over
     taken,     // others come first
     no_quorum,
-    older_release,
     join_anew,  // rings have merged, and their queues have no common order
     ours,
 };
@@ -78,7 +76,6 @@ public:
         if (!lease.quorate) return Turn::no_quorum;
         if (ahead_ && !ahead_->empty()) return Turn::taken;
         if (!ahead_ || lease.ring != ring_ || now < lease.since + kGrace) return Turn::settling;
-        if (lease.older_release) return Turn::older_release;
         return now >= lease.until || !abandoned_ || now < *abandoned_ + kGrace ? Turn::settling : Turn::ours;
     }
 

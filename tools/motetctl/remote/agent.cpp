@@ -80,9 +80,7 @@ private:
     Status run(const act::Commit&, Reply&) { return files_.commit(), units_.clear(), Done{}; }
     Status run(const act::Undo& action, Reply& reply);
     static Status run(const act::Fetch&, Reply& reply) { return reply.files = companion_files(), Done{}; }
-    Status run(const act::Settle& action, Reply&) const {
-        return pacemaker::settle(action.idle, action.earlier_resources ? resources_ : action.resources);
-    }
+    static Status run(const act::Settle& action, Reply&) { return pacemaker::settle(action.idle); }
     static Status run(const act::Forget& action, Reply& reply) {
         return answer(pacemaker::forget(action.nodes, action.in_stored_cib), reply);
     }
@@ -117,7 +115,6 @@ private:
     config::LinkTable links_;                          // for their trial
     std::string links_digest_;                         // of the file on the disk, if it has them
     std::vector<std::pair<std::string, Unit>> units_;  // as they were, once one has been touched
-    Words resources_;                                  // that ran before Pacemaker was stopped here
 };
 
 Status Agent::look_at_engine(Seen& seen) {
@@ -148,8 +145,6 @@ Status Agent::look_at_engine(Seen& seen) {
         return quorum.is_object() && flag_of(quorum.value(voter, Json()), "votes_for_us", false);
     };
     seen.device_votes = votes("device") || votes("witness");
-    seen.tries_links = flag_of(membership, "tries_links", false);
-    seen.knows_witnesses = membership.contains("witness");
     const Json witness = membership.is_object() ? membership.value("witness_state", Json()) : Json();
     seen.witness_identity = text_of(witness, "identity");
     seen.witness_key = text_of(witness, "key");
@@ -325,7 +320,6 @@ Status Agent::run(const act::StopDevice& action, const Seen&) {
 
 Status Agent::run(const act::StopPacemaker& action, const Seen& seen) {
     remember_units(seen);
-    if (const Result<Words> active = pacemaker::active()) resources_ = *active;
     if (!action.together.empty()) {
         pacemaker::stand_by(action.together);
         if (Status good = action.even_if_it_hangs ? Done{} : pacemaker::await_stops(action.together); !good) return good;

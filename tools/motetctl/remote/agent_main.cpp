@@ -45,7 +45,7 @@ int run_agent(const Invocation& invocation) {
     auto serve = make_agent(invocation);
     // To ask the engine all the same would leave a refusal in its audit log at every change.
     if (!able && !words.empty())
-        serve = [](const Action&) { return Reply{.error = "a change " + std::string(fixed::kNeedsRoot)}; };
+        serve = [](const Action&) { return Reply{.error = "a change needs root, or a user whom sudo lets run motetctl"}; };
     AuditTrail trail(invocation);
     for (bool more = true; more;) {
         alarm(static_cast<unsigned>(kAgentIdleLimit.count()));

@@ -45,10 +45,10 @@ void AuditTrail::enter(const std::string& key) {
 void AuditTrail::served(const change::Action& action, const change::Reply& reply) {
     using namespace change;
     if (const auto* const lock = std::get_if<act::Lock>(&action); lock != nullptr && reply.error.empty()) {
-        // A command of release 0.5 has only the text.
-        const bool named = lock->credentials.size() >= 2;
-        typed_by_ = as_audit_field(named ? lock->credentials[0] : "", kPersonMax);
-        command_ = as_audit_field(named ? lock->credentials[1] : lock->holder, kAuditedCommandMax);
+        Words credentials = lock->credentials;
+        credentials.resize(2);
+        typed_by_ = as_audit_field(credentials[0], kPersonMax);
+        command_ = as_audit_field(credentials[1], kAuditedCommandMax);
         locked_ = true;
         enter("");
     }

@@ -32,10 +32,7 @@ cs_error_t call(client::Request type, ByteView payload, std::string& text) {
 
 cs_error_t reload(bool untried) {
     std::string ignored;
-    // A worker of an earlier release hangs up.
-    if (const cs_error_t result = untried ? call(client::Request::reload_untried, {}, ignored) : CS_ERR_LIBRARY;
-        result != CS_ERR_LIBRARY)
-        return result;
+    if (untried) return call(client::Request::reload_untried, {}, ignored);
     corosync_cfg_handle_t cfg = 0;
     cs_error_t result = corosync_cfg_initialize(&cfg, nullptr);
     if (result == CS_OK) result = corosync_cfg_reload_config(cfg);

@@ -7,7 +7,7 @@
 
 namespace motet::ctl {
 
-// `untried`: links change without their trial, where the node knows trials.
+// `untried`: links change without their trial.
 Status reload_ring(const std::string& runtime_dir, bool untried);
 
 // Every member has to be asked at the same time. `digest`: of the file on the disk, if that has these links.

@@ -3,7 +3,6 @@
 #include "libs/base/format.h"
 #include "libs/config/changes.h"
 #include "tools/motetctl/fields.h"
-#include "tools/motetctl/fixed_words.h"
 
 namespace motet::ctl {
 namespace {
@@ -109,18 +108,19 @@ struct Fields {
                                          {"running", &seen.running},
                                          {"quorate", &seen.quorate},
                                          {"device", &seen.device_votes},
-                                         {"knows_witnesses", &seen.knows_witnesses},
-                                         {"tries_links", &seen.tries_links},
                                          {"witness_lacks_key", &seen.witness_lacks_key},
                                          {"witness_sees_copy", &seen.witness_sees_copy},
                                          {"file_changed", &seen.file_changed},
                                          {"cib", &seen.has_cib},
-                                         {"edits_cib", &seen.edits_cib},
                                          {"primary", &seen.has_primary},
                                          {"pacemaker_ends_dlm", &seen.pacemaker_ends_dlm},
                                          {"diskless_sbd", &seen.diskless_sbd},
                                          {"pacemaker_tools", &seen.pacemaker_tools}})
             plain(name, *flag);
+        if (!reading) {  // motetctl of 0.8 plans by these three.
+            json["knows_witnesses"] = json["tries_links"] = true;
+            json["edits_cib"] = seen.pacemaker_tools;
+        }
         for (const auto& [name, words] : {std::pair("addresses", &seen.addresses),
                                           {"waiting", &seen.waiting},
                                           {"troubles", &seen.troubles},
@@ -217,10 +217,7 @@ struct OrderFields : Fields {
     }
     bool code(act::StartPacemaker& a) { return is("start", "pacemaker") && boot(a.boot); }
     bool code(act::StartDependents&) { return is("start", "others"); }
-    bool code(act::Settle& a) {
-        a.earlier_resources = !list_of(json, "names").empty();
-        return is("settle") && field("flag", a.idle) && field("resources", a.resources);
-    }
+    bool code(act::Settle& a) { return is("settle") && field("flag", a.idle); }
     bool code(act::Forget& a) { return is("forget") && field("names", a.nodes) && field("flag", a.in_stored_cib); }
     bool code(act::Retire&) { return is("retire"); }
     bool code(act::Purge&) { return is("purge"); }
@@ -261,8 +258,7 @@ std::optional<Reply> reply_in(const std::string& line) try {
     if (number_of(json, "protocol") != kProtocol) return std::nullopt;
     Reply reply;
     Fields{json, true}.reply(reply);
-    if (!reply.error.empty())
-        reply.failure = reply.error == fixed::kUnknownOrder ? Reply::Failure::older : Reply::Failure::refused;
+    if (!reply.error.empty()) reply.failure = Reply::Failure::refused;
     return reply;
 } catch (const Json::exception&) {
     return std::nullopt;

@@ -1,5 +1,5 @@
-// Orders and replies as lines of JSON. Texts and keys are hexadecimal, as JSON holds only UTF-8. Fields that the agent of
-// an older release has keep their names, so that it can still be looked at.
+// Orders and replies as lines of JSON. Texts and keys are hexadecimal, as JSON holds only UTF-8. Nodes are upgraded one
+// by one, so a field keeps its name and meaning.
 #pragma once
 #include "tools/motetctl/change/agents.h"
 

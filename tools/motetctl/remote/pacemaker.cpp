@@ -36,13 +36,11 @@ Words active_in(const ClusterStatus& now, bool managed_only = false) {
     return out;
 }
 
-// Those that `after` lacks altogether, or with `each` has less often.
-Words lost(const Words& before, const Words& after, bool each) {
+// Those that `after` lacks altogether.
+Words lost(const Words& before, const Words& after) {
     Words out;
     for (const std::string& name : before)
-        if (std::ranges::count(after, name) < (each ? std::ranges::count(before, name) : 1) &&
-            std::ranges::count(out, name) == 0)
-            out.push_back(name);
+        if (std::ranges::count(after, name) == 0 && std::ranges::count(out, name) == 0) out.push_back(name);
     return out;
 }
 
@@ -164,7 +162,7 @@ Result<Cib> current_cib(const change::Seen& seen, std::chrono::seconds limit) {
 
 void look(change::Seen& seen) {
     seen.pacemaker = unit_state(kPacemakerUnit);
-    seen.edits_cib = seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
+    seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
     look_at_sbd(seen);
     look_at_cib(seen, current_cib(seen, kBriefLimit));
 }
@@ -192,11 +190,6 @@ void look_at_former_remotes(change::Seen& seen) {
         seen.remote_nodes.insert(seen.remote_nodes.end(), ids->begin(), ids->end());
 }
 
-Result<Words> active() {
-    const Result<ClusterStatus> now = status();
-    return now ? Result<Words>(active_in(*now)) : now.error();
-}
-
 // In two calls, as Pacemaker 3.0 leaves the outcome out of the XML of a simulation with --node-down.
 Result<Words> stranded(const Words& nodes, bool return_soon, Words& going_on) {
     const Scratch scratch;
@@ -209,10 +202,9 @@ Result<Words> stranded(const Words& nodes, bool return_soon, Words& going_on) {
     const Words now = active_in(*before, return_soon), then = active_in(*after);
     for (const std::string& name : then)
         if (std::ranges::count(going_on, name) < std::ranges::count(now, name)) going_on.push_back(name);
-    Words out = lost(now, then, false);
+    Words out = lost(now, then);
     // A clone's copy that is not managed would go on, on a machine that nobody fences any more.
-    for (const std::string& name : return_soon ? Words() : lost(active_on(*before, nodes, false), out, false))
-        out.push_back(name);
+    for (const std::string& name : return_soon ? Words() : lost(active_on(*before, nodes, false), out)) out.push_back(name);
     return out;
 }
 
@@ -289,7 +281,7 @@ Status await_stops(const Words& ids) {
                 joined(failed), kWayBack)};
         if (left.empty()) return Done{};
         return Error{
-            formatted("these resources still run: {}. {}{}", joined(lost(left, {}, false)),
+            formatted("these resources still run: {}. {}{}", joined(lost(left, {})),
                       now.unclean.empty()
                           ? "Pacemaker does not stop them; see crm_mon -1, or stop them by hand and give --drop-resources"
                           : change::about_unclean(*now.unclean.begin()),
@@ -303,7 +295,7 @@ void end_standby() {
         kBriefLimit);
 }
 
-Status settle(bool idle, const Words& resources) {
+Status settle(bool idle) {
     for (const auto until = std::chrono::steady_clock::now() + kOnlineLimit; !is_online();
          std::this_thread::sleep_for(500ms))
         if (std::chrono::steady_clock::now() > until) return Error{"Pacemaker is not online; see crm_mon -1"};
@@ -312,18 +304,8 @@ Status settle(bool idle, const Words& resources) {
     // command judges. And in Pacemaker 2.1.5 it ends as soon as the last action has begun.
     for (const auto until = std::chrono::steady_clock::now() + kIdleLimit;;) {
         (void)tool({"crm_resource", "--wait", formatted("--timeout={}s", kBriefLimit.count())});
-        if (observe(kBriefLimit, Depth::thorough).activity != change::Managed::Activity::working) break;
+        if (observe(kBriefLimit, Depth::thorough).activity != change::Managed::Activity::working) return Done{};
         if (std::chrono::steady_clock::now() > until) return Error{"Pacemaker does not come to rest; see crm_mon -1"};
-    }
-    // An agent may allow a promotion only at its next monitor, while Pacemaker is idle.
-    for (const auto until = std::chrono::steady_clock::now() + kReturnLimit;; std::this_thread::sleep_for(2s)) {
-        const Result<Words> running = active();
-        if (!running) return running.error();
-        const Words missing = lost(resources, *running, true);
-        if (missing.empty()) return Done{};
-        if (std::chrono::steady_clock::now() > until)
-            return Error{
-                formatted("these resources do not run again, or on fewer nodes: {}; see crm_mon -1", joined(missing))};
     }
 }
 

@@ -14,9 +14,8 @@ Result<Cib> current_cib(const change::Seen& seen, std::chrono::seconds limit);
 void look_at_cib(change::Seen& seen, const Result<Cib>& cib);
 // Adds the remote nodes whose connection is deleted, and which a running Pacemaker still knows.
 void look_at_former_remotes(change::Seen& seen);
-// The instances and primaries that run in the cluster, without fence devices.
-Result<change::Words> active();
-// Those of them that would run nowhere if these nodes stopped. If they `return_soon`, what is not managed just goes on.
+// The instances and primaries, without fence devices, that would run nowhere if these nodes stopped. If they `return_soon`,
+// what is not managed just goes on.
 Result<change::Words> stranded(const change::Words& nodes, bool return_soon, change::Words& going_on);
 // Why the orderly shutdown of these nodes would hang, or leave resources stopped; "" also if Pacemaker cannot tell.
 std::string obstacle_to_stop(const change::Words& nodes, bool all);
@@ -28,8 +27,8 @@ void stand_by(const change::Words& ids);
 Status await_stops(const change::Words& ids);
 // After such a stop was interrupted.
 void end_standby();
-// Waits until this node is online; with `idle` also until nothing is left to do and `resources` run.
-Status settle(bool idle, const change::Words& resources);
+// Waits until this node is online; with `idle` also until nothing is left to do.
+Status settle(bool idle);
 // The nodes that are kept, as they may still run resources. `stopped`: no Pacemaker runs.
 Result<change::Words> forget(const change::Words& nodes, bool stopped);
 

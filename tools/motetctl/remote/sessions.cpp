@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 using namespace change;
 
 constexpr std::chrono::milliseconds kTick = 250ms, kShownAfter = 3s;
-constexpr int kNotFound = 127, kBadUsage = 2;
+constexpr int kNotFound = 127;
 
 // What starts or stops a unit may have to wait for Pacemaker's resources.
 std::chrono::seconds limit_of(const Action& action) {
@@ -66,9 +66,7 @@ void Sessions::close(const std::string& host, const std::string& why) {
     if (!why.empty()) kill(session.pid, SIGKILL);
     const Outcome outcome = collect(session.pid, session.errors.get());
     session.ended = {Reply::Failure::ssh, why.empty() ? outcome.complaint() : why};
-    if (outcome.status == kBadUsage)
-        session.ended = {Reply::Failure::older, "its motetctl is of an older release; upgrade all nodes first"};
-    else if (outcome.status == kNotFound)
+    if (outcome.status == kNotFound)
         session.ended = {Reply::Failure::missing, "motetctl is not found there; install Motet"};
     else if (outcome.status == kSshFailed && is_denial(session.ended.error))
         session.ended.error += formatted(" (does \"ssh {}\" work without a question?)", host);
@@ -148,7 +146,7 @@ void Sessions::repeat_as_root(const Call& call, const std::string& waiting) {
         return;
     // Only the first look and the lock come before a lock is held.
     const bool early = !plain.has_answered || is<act::Lock>(call.action);
-    if (!early || (!plain.lacks_root && plain.reply->error.find(fixed::kNeedsRoot) == std::string::npos)) return;
+    if (!early || !plain.lacks_root) return;
     // A user with the role read needs no password for what the engine tells.
     const bool usable = !lasting_ && plain.reply->error.empty();
     if (usable && (plain.reply->seen.running || is<act::CollectEvents>(call.action))) return;

@@ -13,7 +13,7 @@ namespace motet::ctl {
 
 class Sessions final : public change::Agents {
 public:
-    // Not `lasting`: a connection for each order, which the agents of older releases serve too.
+    // Not `lasting`: a connection for each order, for the commands that only look.
     // `command` is for the audit log of the nodes that are locked.
     Sessions(Invocation invocation, bool lasting, std::string command = "")
         : invocation_(std::move(invocation)), lasting_(lasting), command_(std::move(command)) {}

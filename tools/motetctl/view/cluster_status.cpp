@@ -44,7 +44,7 @@ Json row_of(const change::Node& node, const change::Survey& survey) {
     for (const change::Flaw& flaw : flaws) troubles.push_back({flaw.name, flaw.text});
     row.update(health::trouble_fields(troubles));
     if (!seen.reached() || one.stranger()) return row;
-    row["release"] = seen.release.empty() ? "0.3" : seen.release;  // the first with an agent does not tell
+    row["release"] = seen.release;
     row["config_version"] = seen.state() == nullptr ? 0 : seen.state()->version();
     row["file_changed"] = seen.file_changed;
     row["key_fingerprint"] = seen.running ? seen.key_in_force : seen.disk.key_fingerprint;

@@ -197,11 +197,7 @@ void add_settings(Measured& measured, const Answer& configuration) {
 
 Printed print_timing(const Measured& measured, bool json) {
     if (measured.token_ms == 0)
-        return {
-            "motetctl: motet-membership has published no times: it does not run, has only just started, or is of an older "
-            "release until "
-            "its next restart\n",
-            false};
+        return {"motetctl: motet-membership has published no times: it does not run, or has only just started\n", false};
     const Advice advice = advise(measured);
     if (json) return {as_json(measured, advice).dump(2) + "\n", true};
     return {measured_text(measured) + advice_text(measured, advice), true};

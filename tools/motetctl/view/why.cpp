@@ -80,7 +80,7 @@ const Json* last_decision(const std::vector<Json>& events) {
     return decision;
 }
 
-// With the name under which the manual lists it. Earlier releases give none.
+// With the name under which the manual lists it. A stored event may have none.
 std::string reason_of(const Json& quorum, const char* field) {
     const std::string name = flag_of(quorum, "quorate", false) ? "" : text_of(quorum, "reason_name");
     return text_of(quorum, field) + (name.empty() ? "" : formatted(" [{}]", name));

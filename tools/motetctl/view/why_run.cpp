@@ -11,7 +11,6 @@
 #include "tools/motetctl/change/survey.h"
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/files.h"
-#include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/pacemaker_tools.h"
 #include "tools/motetctl/remote/sessions.h"
 #include "tools/motetctl/view/journal.h"
@@ -24,7 +23,6 @@ namespace {
 constexpr int kOk = 0, kNothing = 1, kUsage = 2;
 constexpr std::chrono::seconds kFencerLimit{3};
 
-// An older release has no such order, but the command.
 void ask_members(Reader& reader, const Invocation& invocation) {
     Sessions sessions(invocation, false);
     const Result<change::Survey> survey = change::Survey::take(sessions, {});
@@ -33,10 +31,6 @@ void ask_members(Reader& reader, const Invocation& invocation) {
     for (std::size_t i = reader.histories.size(); i < replies.size(); ++i) {
         const change::Machine& one = (*survey)[survey->all()[i]];
         const std::string host = i == 0 ? "this node" : one.host.value_or(one.node.first_address());
-        if (replies[i].failure == change::Reply::Failure::older && is_host(host)) {
-            const Outcome said = run_one(over_ssh(host, "--json events"), std::chrono::seconds(10));
-            replies[i] = {.error = said.status == 0 ? "" : said.complaint(), .files = {{"events", said.output}}};
-        }
         if (replies[i].error.empty()) {
             change::Files& files = replies[i].files;
             reader.add(
