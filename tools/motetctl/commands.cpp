@@ -85,11 +85,6 @@ Options operator+(Options first, const Options& second) {
     return first;
 }
 
-Options unlisted(Options options) {
-    for (Option& one : options) one.about.clear();
-    return options;
-}
-
 std::vector<Command> viewing_commands() {
     return {
         {"status", [](const Invocation& i) { return show(i, "status", print_status); }, "",
@@ -155,7 +150,7 @@ std::vector<Command> viewing_commands() {
 std::vector<Command> changing_commands() {
     using change::Verb;
     const Options risks{
-        {"dry-run", "", "show the change and check it on every node, but change nothing", {}, 0, {"d", "dr"}},
+        {"dry-run", "", "show the change and check it on every node, but change nothing"},
         {"stop-members", "", "allow a change that stops members of the ring, and do not ask first"},
         {"lose-quorum", "", "allow a change that costs quorum, or could leave two quorate parts"},
         {"overwrite", "", "allow a change that replaces a newer file, edits, or a node's own settings"},
@@ -179,16 +174,16 @@ std::vector<Command> changing_commands() {
           {"directory", "DIR",
            "write the files there, if this machine is not one of the nodes (default: " MOTET_SYSCONFDIR "/motet)",
            Offer::directory},
-          {"start", "", "give the files to all nodes over ssh, start Motet there, and wait for quorum", {}, 0, {"s", "st"}},
+          {"start", "", "give the files to all nodes over ssh, start Motet there, and wait for quorum"},
           {"witness", "HOST", "a machine with motet-witness, which decides between the halves of a split"},
-          {"dry-run", "", "show what would be done", {}, 0, {"dr"}},
-          {"replace", "", "replace files that are there already, and keep the old files as *.old", {}, 0, {"r"}},
+          {"dry-run", "", "show what would be done"},
+          {"replace", "", "replace files that are there already, and keep the old files as *.old", {}, 0, "r"},
           {"drop-resources", "", "with --start: take a machine whose Pacemaker has resources, and put its CIB aside"},
           {"overwrite"},
           {"stop-members"}}},
         {"apply", run_verb<Verb::apply>, "[FILE]", "put an edited file into force on all nodes", "--dry-run edited.yaml",
          "Every node gets this node's configuration file, or FILE, and the cluster's key. " + ssh,
-         Options{{"restart", "", "also restart the nodes, if a setting needs a restart", {}, 0, {"r"}}} + risks,
+         Options{{"restart", "", "also restart the nodes, if a setting needs a restart", {}, 0, "r"}} + risks,
          Offer::configuration},
         {"node", nullptr, "", "change the nodes of the cluster"},
         {"node add", run_verb<Verb::add>, "NODE...", "give machines the cluster's files, and start them as nodes",
@@ -215,7 +210,7 @@ std::vector<Command> changing_commands() {
          "--dry-run", "No node leaves the ring. " + ssh, risks},
         {"cluster", nullptr, "", "show, start or stop all nodes at once, with their Pacemaker"},
         {"cluster status", run_cluster_status, "", "show all nodes, the resources and the last fencing", "--json",
-         "Other nodes are reached by ssh.", unlisted(risks)},
+         "Other nodes are reached by ssh."},
         {"cluster start", run_verb<Verb::start>, "", "start Motet on all nodes, and then Pacemaker", "--dry-run", ssh,
          risks},
         {"cluster stop", run_verb<Verb::stop>, "", "stop Pacemaker on all nodes, and then Motet", "--stop-members", ssh,
@@ -276,7 +271,7 @@ std::vector<Command> service_commands() {
                               {"quorum", "", "run the program in a quorate partition only"},
                               {"publish", "", "keep the keys resources.process.PID.* in cmap"},
                               {"timeout", "SECONDS"}};
-    const Options ignored = unlisted(supervision);
+    const Options ignored{{"timeout", "SECONDS"}};
     const std::string path = "PATH is names joined by dots; name[1] is the second of several objects of one name.";
     return {
         {.name = "lock",
@@ -287,23 +282,22 @@ std::vector<Command> service_commands() {
          .details =
              "COMMAND runs while this node holds the lock NAME, with the fencing token in $MOTET_LOCK_TOKEN. The exit "
              "status is the command's, or 75 if it was ended because the lock may be lost.",
-         .options =
-             {{"nonblock", "", "fail if the lock is held or the node has no quorum", {}, 'n'},
-              {"timeout", "SECONDS", "wait at most so long", {}, 'w'},
-              {"conflict-exit-code",
-               "STATUS",
-               "exit status if -n or -w fails because the lock is held (default: 1)",
-               {},
-               'E'},
-              {"at-least", "SECONDS", "keep the lock so long, also if the command ends sooner"},
-              {"linger", "SECONDS|forever",
-               "time for the processes that the command leaves running; then they are killed (default: 10)"},
-              {"lease", "SECONDS", "end the command if the node does not answer for so long (default: 20)", {}, 0, {"l"}},
-              {"untraced", "", "do not attach to the command, as debuggers and sanitizers need"},
-              {"list", "", "show who holds and who waits; give neither NAME nor COMMAND", {}, 0, {"li"}},
-              {"serve"},
-              {"nodes", "NODES"},
-              {"directory", "DIR"}},
+         .options = {{"nonblock", "", "fail if the lock is held or the node has no quorum", {}, 'n'},
+                     {"timeout", "SECONDS", "wait at most so long", {}, 'w'},
+                     {"conflict-exit-code",
+                      "STATUS",
+                      "exit status if -n or -w fails because the lock is held (default: 1)",
+                      {},
+                      'E'},
+                     {"at-least", "SECONDS", "keep the lock so long, also if the command ends sooner"},
+                     {"linger", "SECONDS|forever",
+                      "time for the processes that the command leaves running; then they are killed (default: 10)"},
+                     {"lease", "SECONDS", "end the command if the node does not answer for so long (default: 20)"},
+                     {"untraced", "", "do not attach to the command, as debuggers and sanitizers need"},
+                     {"list", "", "show who holds and who waits; give neither NAME nor COMMAND"},
+                     {"serve"},
+                     {"nodes", "NODES"},
+                     {"directory", "DIR"}},
          .verbatim_from = 2,
          .counts_operands = true},
         {"rsm", nullptr, "", "show or copy the directory of a replicated state machine"},
@@ -405,16 +399,13 @@ const std::vector<Command>& commands() {
 }
 
 const std::vector<Option>& common_options() {
-    static const Options all{{"json", "", "print JSON (schema: motetctl-json(5))"},
-                             {"runtime-dir",
-                              "DIR",
-                              "the daemon's runtime directory (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR ")",
-                              Offer::directory,
-                              0,
-                              {"r"}},
-                             {"timeout", "SECONDS", "how long to wait for the daemon (default: 2.5)", {}, 0, {"t"}},
-                             {"version", "", "print the version"},
-                             {"help", "", "print this page, or with a command the page of that", {}, 'h', {"h"}}};
+    static const Options all{
+        {"json", "", "print JSON (schema: motetctl-json(5))"},
+        {"runtime-dir", "DIR", "the daemon's runtime directory (default: $MOTET_RUNTIME_DIR, else " MOTET_RUNDIR ")",
+         Offer::directory, 0, "r"},
+        {"timeout", "SECONDS", "how long to wait for the daemon (default: 2.5)"},
+        {"version", "", "print the version"},
+        {"help", "", "print this page, or with a command the page of that", {}, 'h'}};
     return all;
 }
 

@@ -13,8 +13,7 @@ namespace {
 // The option without a value that claims this word as its abbreviation, or null.
 const Option* switch_that_claims(const std::string& word, const std::vector<Option>& options) {
     for (const Option& one : options)
-        for (const std::string& abbreviation : one.abbreviations)
-            if (one.value.empty() && word == "--" + abbreviation) return &one;
+        if (one.abbreviation != nullptr && one.value.empty() && word == std::string("--") + one.abbreviation) return &one;
     return nullptr;
 }
 
@@ -35,7 +34,7 @@ Arguments parse(std::vector<std::string> words, const std::vector<Option>& optio
                                          one.letter != 0 ? one.letter : kFirstOption + static_cast<int>(known.size())});
             if (one.letter != 0) letters += std::string(1, one.letter) + (has_value ? ":" : "");
         }
-        for (const std::string& abbreviation : one.abbreviations) claimed[abbreviation] = *found;
+        if (one.abbreviation != nullptr) claimed[one.abbreviation] = *found;
     }
     for (const auto& [name, meant] : claimed) known.push_back({name.c_str(), meant.has_arg, nullptr, meant.val});
     known.push_back({});

@@ -16,9 +16,9 @@ struct Option {
     std::string about = {};  // empty: it is accepted for the scripts that pass it, and listed nowhere
     Offer offer = Offer::nothing;
     char letter = 0;  // of its short form, if it has one
-    // These mean it although other options begin alike, because a release has accepted them. If two options claim one,
-    // the later option has it, unless its value is missing.
-    std::vector<std::string> abbreviations = {};
+    // This means it although other options begin alike. If two options claim one, the later option has it, unless its value
+    // is missing.
+    const char* abbreviation = nullptr;
 };
 
 struct Arguments {

@@ -41,9 +41,11 @@ STATUSES = {
     "lock name": 2,
     "lock --list name": 2,
     "lock --timeout 0 --nodes 1 --directory /nonexistent --list": 1,
-    "why --h": 0,
-    "create --t 1 --r /nonexistent --dry-run a=127.0.0.1 b=127.0.0.2": 0,
-    "sam list --always --timeout 0": 1,
+    "why --h": 2,
+    "create --ti 1 --r /nonexistent --dry-run a=127.0.0.1 b=127.0.0.2": 0,
+    "sam list --timeout 0": 1,
+    "sam list --always": 2,
+    "cluster status --force": 2,
     "sam run": 2,
     "sam run --policy never true": 2,
     "sam --policy quit run true --help --version --nothing": 0,
@@ -57,20 +59,10 @@ STATUSES = {
     "confdb -x get x": 2,
     "-x confdb get x": 2,
     "status --r": 2,
-    "lock --li": 1,
+    "lock --lis": 1,
 }
-# Abbreviations that a release has accepted, although other options begin alike. Each line has a mistake that keeps the command from
-# acting, and that is named only if all options are known.
-ABBREVIATED = {
-    "apply one two --r": "one too many",
-    "apply --d one two": "one too many",
-    "node add --dr": "NODE is missing",
-    "key rotate --d one": "one too many",
-    "cluster stop --dr one": "one too many",
-    "create --r": "NODE is missing",
-    "create --s --st --dr": "NODE is missing",
-    "lock --l 0 name true": "--lease",
-}
+# --r as the last word. Each line has a mistake that keeps the command from acting, and that is named only if all options are known.
+ABBREVIATED = {"apply one two --r": "one too many", "create --r": "NODE is missing"}
 
 
 def motetctl(*words: str) -> subprocess.CompletedProcess[str]:

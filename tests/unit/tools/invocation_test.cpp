@@ -24,16 +24,9 @@ TEST(Arguments, WhatIsUnknownOrHasNoValueIsRefused) {
     EXPECT_EQ(parse({"alpha", "-xy"}, {}).refused.at(0), "-xy");
 }
 
-TEST(Arguments, AnOptionKeepsItsInitialBesideOthers) {
-    const std::vector<Option> options{{"transport", "NAME"},
-                                      {.name = "timeout", .value = "SECONDS", .abbreviations = {"t"}}};
-    const Arguments got = parse({"--t", "1", "--tr", "knet"}, options);
-    EXPECT_EQ(got.value("timeout") + got.value("transport"), "1knet");
-}
-
 TEST(Arguments, AnAbbreviationWithoutAValueMeansTheOptionThatTakesNone) {
-    const std::vector<Option> options{{.name = "restart", .abbreviations = {"r"}},
-                                      {.name = "runtime-dir", .value = "DIR", .abbreviations = {"r"}}};
+    const std::vector<Option> options{{.name = "restart", .abbreviation = "r"},
+                                      {.name = "runtime-dir", .value = "DIR", .abbreviation = "r"}};
     using Given = std::map<std::string, std::string>;
     EXPECT_EQ(parse({"--r", "here"}, options).options, (Given{{"runtime-dir", "here"}}));
     EXPECT_EQ(parse({"--r", "here", "--r"}, options).options, (Given{{"restart", ""}, {"runtime-dir", "here"}}));
