@@ -44,7 +44,7 @@ AS_CASE([$host],
 AC_COMPUTE_INT([pointer_bytes], [sizeof(void *)])
 AS_IF([test "x$pointer_bytes" != x8], [AC_MSG_ERROR([$host is not supported: the rings of all clients need the address space of a 64-bit machine])])
 
-PKG_CHECK_MODULES([YAML], [yaml-cpp >= 0.6], [], [AC_MSG_ERROR([yaml-cpp is needed: Debian package libyaml-cpp-dev])])
+PKG_CHECK_MODULES([YAML], [yaml-cpp >= 0.7], [], [AC_MSG_ERROR([yaml-cpp is needed: Debian package libyaml-cpp-dev])])
 PKG_CHECK_MODULES([XML], [libxml-2.0 >= 2.9], [], [AC_MSG_ERROR([libxml2 is needed: Debian package libxml2-dev])])
 PKG_CHECK_MODULES([ARCHIVE], [libarchive >= 3.5], [], [AC_MSG_ERROR([libarchive is needed: Debian package libarchive-dev])])
 PKG_CHECK_MODULES([SECCOMP], [libseccomp >= 2.5.2], [], [AC_MSG_ERROR([libseccomp 2.5.2 or later is needed: Debian package libseccomp-dev])])

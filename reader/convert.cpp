@@ -34,7 +34,7 @@ std::string in_utf8(std::string value) {
         const auto letter = static_cast<unsigned char>(value[at]);
         value.replace(at, 1, std::string{static_cast<char>(0xc0 | letter >> 6), static_cast<char>(0x80 | (letter & 0x3f))});
     }
-    return value;
+    return as_read_back(value);
 }
 
 // As the compiler understands it, whatever way it was typed in.

@@ -23,6 +23,7 @@
 #include <utility>
 
 #include "libs/base/archive.h"
+#include "libs/base/files.h"
 #include "libs/base/format.h"
 #include "libs/base/result.h"
 #include "libs/base/version.h"
@@ -150,29 +151,15 @@ bool write_all(int fd, const void* data, std::size_t size) {
 
 // One byte more than the limit, so that the parser sees the file was too large.
 Result<std::string> read_file(const std::string& path, std::size_t limit) {
-    const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);   // a FIFO must not make us wait
-    if (fd < 0)
+    const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));   // a FIFO must not make us wait
+    if (!file)
         return Error{
             formatted("cannot be read: {}; name an existing file or correct its permissions", std::strerror(errno))};
     struct stat status{};
-    std::string text;
-    if (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
-        close(fd);
+    if (fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode))
         return Error{"is not a regular file; name the configuration file itself"};
-    }
-    char buffer[65536];
-    while (text.size() <= limit) {
-        const ssize_t n = read(fd, buffer, std::min(sizeof buffer, limit + 1 - text.size()));
-        if (n < 0 && errno == EINTR) continue;
-        if (n < 0) {
-            const int why = errno;
-            close(fd);
-            return Error{formatted("cannot be read: {}; check the disk that holds the file", std::strerror(why))};
-        }
-        if (n == 0) break;
-        text.append(buffer, static_cast<std::size_t>(n));
-    }
-    close(fd);
+    Result<std::string> text = read_at_most(file.get(), limit + 1);
+    if (!text) return Error{formatted("cannot be read: {}; check the disk that holds the file", text.error().text)};
     return text;
 }
 

@@ -1,37 +1,15 @@
 #include "reader/text.h"
 
+#include <yaml-cpp/yaml.h>
+
 #include <algorithm>
 #include <cstdint>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 
 namespace motet::reader {
 namespace {
-
-struct Decoded {
-    std::uint32_t code = 0;
-    std::size_t size = 0;  // 0: no UTF-8 here
-};
-
-Decoded decode(std::string_view text, std::size_t at) {
-    const auto byte = [&text](std::size_t i) { return i < text.size() ? static_cast<unsigned char>(text[i]) : 0u; };
-    const unsigned first = byte(at);
-    if (first < 0x80) return {first, 1};
-    const std::size_t size = first >= 0xf0 && first < 0xf5   ? 4
-                             : first >= 0xe0 && first < 0xf0 ? 3
-                             : first >= 0xc2 && first < 0xe0 ? 2
-                                                             : 0;
-    if (size == 0) return {};
-    std::uint32_t code = first & (0xffu >> (size + 1));
-    for (std::size_t i = 1; i < size; ++i) {
-        if ((byte(at + i) & 0xc0u) != 0x80u) return {};
-        code = code << 6 | (byte(at + i) & 0x3fu);
-    }
-    const bool too_long = (size == 3 && code < 0x800) || (size == 4 && code < 0x10000);
-    const bool surrogate = code >= 0xd800 && code < 0xe000;
-    if (too_long || surrogate || code > 0x10ffff) return {};
-    return {code, size};
-}
 
 struct Kind {
     std::uint32_t first, last;
@@ -73,12 +51,12 @@ bool ends_with_old_blank(std::string_view text) {
 
 std::optional<Odd> find_odd(std::string_view text) {
     for (std::size_t at = 0; at < text.size();) {
-        const Decoded c = decode(text, at);
+        const Character c = first_character(text.substr(at));
         const auto* kind = std::find_if(std::begin(kOdd), std::end(kOdd), [&c](const Kind& k) {
-            return c.size > 1 && c.code >= k.first && c.code <= k.last;
+            return c.length > 1 && c.code >= k.first && c.code <= k.last;
         });
-        if (kind != std::end(kOdd)) return Odd{at, c.size, formatted(kind->what, c.code)};
-        at += std::max<std::size_t>(c.size, 1);
+        if (kind != std::end(kOdd)) return Odd{at, c.length, formatted(kind->what, c.code)};
+        at += std::max<std::size_t>(c.length, 1);
     }
     return std::nullopt;
 }
@@ -86,7 +64,7 @@ std::optional<Odd> find_odd(std::string_view text) {
 std::string visible(std::string_view text) {
     std::string out;
     while (const std::optional<Odd> odd = find_odd(text)) {
-        out += formatted("{}<U+{:04X}>", text.substr(0, odd->at), decode(text, odd->at).code);
+        out += formatted("{}<U+{:04X}>", text.substr(0, odd->at), first_character(text.substr(odd->at)).code);
         text.remove_prefix(odd->at + odd->size);
     }
     return out + std::string(text);
@@ -94,7 +72,7 @@ std::string visible(std::string_view text) {
 
 std::size_t first_foreign_byte(std::string_view text) {
     for (std::size_t at = 0; at < text.size();) {
-        const std::size_t size = decode(text, at).size;
+        const std::size_t size = first_character(text.substr(at)).length;
         if (size == 0) return at;
         at += size;
     }
@@ -125,18 +103,12 @@ std::string yaml_scalar(const std::string& value) {
 }
 
 std::string yaml_quoted(std::string_view value) {
-    std::string out = "\"";
-    for (const char c : value) {
-        const auto byte = static_cast<unsigned char>(c);
-        if (c == '"' || c == '\\') out += '\\';
-        if (c == '\r' || c == '\n')
-            out += c == '\r' ? "\\r" : "\\n";
-        else if ((byte < ' ' && c != '\t') || byte == 0x7f)
-            out += formatted("\\u{:04x}", byte);
-        else
-            out += c;
-    }
-    return out + "\"";
+    YAML::Emitter out;
+    // The file may be JSON, whose escapes YAML reads too.
+    out << YAML::EscapeAsJson << YAML::DoubleQuoted << std::string(value);
+    return out.c_str();
 }
+
+std::string as_read_back(std::string_view value) { return YAML::Load(yaml_quoted(value)).Scalar(); }
 
 }  // namespace motet::reader

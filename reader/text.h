@@ -33,5 +33,7 @@ bool is_fence(std::string_view line);
 // A value as YAML reads it back unchanged: plain where nothing can be misunderstood, otherwise in double quotes.
 std::string yaml_scalar(const std::string& value);
 std::string yaml_quoted(std::string_view value);
+// The exception: in quotes, U+FFFD stands for each byte that is no UTF-8, and for each noncharacter of Unicode.
+std::string as_read_back(std::string_view value);
 
 }  // namespace motet::reader

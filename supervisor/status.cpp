@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "libs/base/archive.h"
+#include "libs/base/files.h"
 #include "libs/base/status_words.h"
 #include "libs/base/text.h"
 #include "libs/base/version.h"

@@ -6,10 +6,9 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <fstream>
-#include <iostream>
 #include <sstream>
 
+#include "libs/base/files.h"
 #include "libs/base/log.h"
 #include "libs/base/text.h"
 #include "libs/witness/channel.h"
@@ -29,13 +28,11 @@ bool is_key(const std::string& text) {
     return text.size() == kKeyDigits && text.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
 
-Result<std::string> beginning_of(const std::filesystem::path& path) {
-    std::ifstream named(path);
-    std::istream& file = path == "-" ? std::cin : named;
+Result<std::string> text_of(const std::filesystem::path& path) {
+    const UniqueFd file(path == "-" ? ::dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file) return failed(path);
-    std::string text(kDatagramMax, '\0');
-    text.resize(static_cast<std::size_t>(file.read(text.data(), kDatagramMax).gcount()));
-    return text;
+    Result<std::string> text = read_at_most(file.get(), kDatagramMax);
+    return text ? text : error("%s: %s", path.c_str(), text.error().text.c_str());
 }
 
 Status overwrite(int file, const Bytes& bytes) {
@@ -46,7 +43,7 @@ Status overwrite(int file, const Bytes& bytes) {
 
 // It may have been pasted into any editor, so byte order marks and the zeros of UTF-16 are dropped.
 Result<KeyFile> read_key(const std::filesystem::path& path) {
-    Result<std::string> text = beginning_of(path);
+    Result<std::string> text = text_of(path);
     if (!text) return text.error();
     std::erase_if(*text, [](unsigned char c) { return c == 0 || c > '~'; });
     KeyFile file;
@@ -158,7 +155,7 @@ Status Directory::remove(const std::string& name) const {
 
 Result<Identity> Directory::identity() const {
     const std::filesystem::path path = path_ / "identity";
-    const Result<std::string> text = beginning_of(path);
+    const Result<std::string> text = text_of(path);
     if (!text && ::access(path.c_str(), F_OK) == 0) return text.error();
     Identity identity = 0;
     if (text) std::istringstream(*text) >> std::hex >> identity;
@@ -169,7 +166,7 @@ Result<Identity> Directory::identity() const {
 }
 
 std::vector<std::string> Directory::earlier_keys(const std::string& name) const {
-    const Result<std::string> text = beginning_of(path_ / (name + ".old"));
+    const Result<std::string> text = text_of(path_ / (name + ".old"));
     std::vector<std::string> keys;
     std::istringstream lines(text ? *text : "");
     for (std::string key; keys.size() < kEarlierKeysMax && lines >> key && is_key(key);) keys.push_back(key);
@@ -184,7 +181,7 @@ UniqueFd Directory::open_earlier_keys(const std::string& name) const {
 Status Directory::erase_keys(int file) { return overwrite(file, Bytes(kEarlierKeysMax * (kKeyDigits + 1), '\n')); }
 
 Record Directory::record(const std::string& name) const {
-    const Result<std::string> bytes = beginning_of(path_ / (name + ".ring"));
+    const Result<std::string> bytes = text_of(path_ / (name + ".ring"));
     return bytes ? decode_record(as_bytes(*bytes)).value_or(Record()) : Record();
 }
 

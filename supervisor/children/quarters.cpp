@@ -10,19 +10,14 @@
 #include <cstring>
 #include <string_view>
 
-#include "libs/base/unique_fd.h"
+#include "libs/base/files.h"
 
 namespace motet::supervisor {
 namespace {
 
 constexpr std::size_t kThreadsMax = 256;   // looked at
 
-std::string status_of(const std::string& process) {
-    const UniqueFd fd(open(("/proc/" + process + "/status").c_str(), O_RDONLY | O_CLOEXEC));
-    char buffer[8192];
-    const ssize_t size = fd ? read(fd.get(), buffer, sizeof buffer) : -1;
-    return {buffer, size > 0 ? static_cast<std::size_t>(size) : 0};
-}
+std::string status_of(const std::string& process) { return beginning_of("/proc/" + process + "/status", 8192); }
 
 std::string_view value_of(const std::string& text, const char* label) {
     const std::size_t at = text.find(label);

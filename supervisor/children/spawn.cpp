@@ -16,6 +16,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "libs/base/files.h"
 #include "libs/control/control.h"
 #include "libs/control/inner_formats.h"
 #include "libs/sandbox/room.h"
@@ -148,15 +149,6 @@ bool is_outdated(pid_t process) {
     char path[PATH_MAX];
     const ssize_t size = readlink(("/proc/" + std::to_string(process) + "/exe").c_str(), path, sizeof path);
     return size > 0 && std::string_view(path, static_cast<std::size_t>(size)).ends_with(" (deleted)");
-}
-
-std::string beginning_of(const std::string& path, std::size_t most, int flags) {
-    const UniqueFd file(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | flags));
-    std::string text;
-    std::array<char, 4096> part{};
-    for (ssize_t size = 0; text.size() < most && (size = read(file.get(), part.data(), part.size())) > 0;)
-        text.append(part.data(), static_cast<std::size_t>(size));
-    return text.substr(0, most);
 }
 
 std::set<std::string> replaced_code(pid_t process) {

@@ -54,8 +54,6 @@ Ended reap(const Process& process);
 bool is_outdated(pid_t process);
 // The programs and libraries that the process runs, and that an update has taken off the disk.
 std::set<std::string> replaced_code(pid_t process);
-// Empty if it cannot be read.
-std::string beginning_of(const std::string& path, std::size_t most, int flags = 0);
 void send_signal(const Process& process, int signal);
 
 }  // namespace motet::supervisor

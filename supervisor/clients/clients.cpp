@@ -11,6 +11,7 @@
 #include <cstring>
 #include <utility>
 
+#include "libs/base/files.h"
 #include "libs/config/default_file.h"
 #include "libs/ipc/hello.h"
 #include "libs/ring/segment.h"
@@ -63,11 +64,7 @@ std::string program_of(pid_t pid) {
 }
 
 // The uid with which its user has logged in, in digits. sudo and su do not change it.
-std::string login_of(pid_t pid) {
-    const UniqueFd file(open(("/proc/" + std::to_string(pid) + "/loginuid").c_str(), O_RDONLY | O_CLOEXEC));
-    char digits[16] = {};
-    return file && read(file.get(), digits, sizeof digits - 1) > 0 ? digits : "";
-}
+std::string login_of(pid_t pid) { return beginning_of("/proc/" + std::to_string(pid) + "/loginuid", 15); }
 
 bool shares_our_group(int socket, const ucred& peer) {
     constexpr std::size_t kGroupsMax = 1024;

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "libs/base/files.h"
 #include "libs/base/unique_fd.h"
 
 namespace motet::supervisor {
@@ -15,11 +16,7 @@ namespace {
 constexpr const char kFile[] = "/proc/self/oom_score_adj";
 constexpr int kLastOfAll = -1000;
 
-int own_score() {
-    const UniqueFd file(open(kFile, O_RDONLY | O_CLOEXEC));
-    char text[16] = {};
-    return file && read(file.get(), text, sizeof text - 1) > 0 ? std::atoi(text) : 0;
-}
+int own_score() { return std::atoi(beginning_of(kFile, 15).c_str()); }
 
 }  // namespace
 

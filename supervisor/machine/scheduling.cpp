@@ -13,8 +13,8 @@
 #include <cstring>
 #include <string>
 
+#include "libs/base/files.h"
 #include "libs/base/log.h"
-#include "libs/base/unique_fd.h"
 #include "supervisor/machine/cpu_group.h"
 
 namespace motet::supervisor {
@@ -41,10 +41,7 @@ bool realtime_permitted(int priority) {
 }
 
 std::string proc_file(pid_t process, const char* name) {
-    const UniqueFd file(open(("/proc/" + std::to_string(process) + "/" + name).c_str(), O_RDONLY | O_CLOEXEC));
-    char text[1024];
-    const ssize_t size = file ? read(file.get(), text, sizeof text) : -1;
-    return size > 0 ? std::string(text, static_cast<std::size_t>(size)) : std::string();
+    return beginning_of("/proc/" + std::to_string(process) + "/" + name, 1024);
 }
 
 }  // namespace

@@ -9,6 +9,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "libs/base/files.h"
+
 namespace motet::supervisor {
 namespace {
 
@@ -17,9 +19,7 @@ int real_driver(int device, unsigned long request, void* argument) { return ioct
 // The kernel's own word on whether the device can be stopped: /dev/watchdog is the first of them.
 bool has_no_way_out(const std::string& path) {
     const std::string name = path.substr(path.rfind('/') + 1);
-    const UniqueFd file(open(("/sys/class/watchdog/" + (name == "watchdog" ? "watchdog0" : name) + "/nowayout").c_str(), O_RDONLY | O_CLOEXEC));
-    char answer = '0';
-    return file && read(file.get(), &answer, 1) == 1 && answer == '1';
+    return beginning_of("/sys/class/watchdog/" + (name == "watchdog" ? "watchdog0" : name) + "/nowayout", 1) == "1";
 }
 
 }  // namespace

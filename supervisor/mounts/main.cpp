@@ -15,6 +15,7 @@
 #include <filesystem>
 #include <set>
 
+#include "libs/base/files.h"
 #include "libs/base/unique_fd.h"
 #include "libs/control/inner_formats.h"
 #include "supervisor/mounts/table.h"
@@ -34,12 +35,8 @@ class Proc {
 public:
     UniqueFd open(const std::string& path) const { return UniqueFd(openat(root_.get(), path.c_str(), O_RDONLY)); }
     std::string read(const std::string& path) const {
-        const UniqueFd file = open(path);
-        std::string text;
-        std::array<char, 4096> part{};
-        for (ssize_t size = 0; (size = ::read(file.get(), part.data(), part.size())) > 0;)
-            text.append(part.data(), static_cast<std::size_t>(size));
-        return text;
+        const Result<std::string> text = read_at_most(open(path).get(), SIZE_MAX);
+        return text ? *text : "";
     }
     Table mounts(const std::string& pid) const { return parse(read(pid + "/mountinfo")); }
 

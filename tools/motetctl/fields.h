@@ -1,11 +1,13 @@
 // Fields and figures as motetctl prints them.
 #pragma once
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <cstdio>
 #include <ctime>
 #include <string>
 
+#include "libs/base/format.h"
 #include "libs/health/fields.h"
 
 namespace motet::ctl {
@@ -46,10 +48,9 @@ inline std::string when(std::int64_t time_ms) {
     const std::time_t seconds = static_cast<std::time_t>(time_ms / 1000);
     std::tm local{};
     localtime_r(&seconds, &local);
-    char text[48];
-    std::snprintf(text, sizeof text, "%04d-%02d-%02d %02d:%02d:%02d.%03d", local.tm_year + 1900, local.tm_mon + 1,
-                  local.tm_mday, local.tm_hour, local.tm_min, local.tm_sec, static_cast<int>(time_ms % 1000));
-    return text;
+    std::array<char, 48> text{};
+    const std::size_t size = std::strftime(text.data(), text.size(), "%F %T", &local);
+    return formatted("{}.{:03}", std::string_view(text.data(), size), time_ms % 1000);
 }
 
 }  // namespace motet::ctl

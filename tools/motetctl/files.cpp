@@ -12,7 +12,9 @@
 #include <filesystem>
 #include <map>
 #include <sstream>
+#include <utility>
 
+#include "libs/base/files.h"
 #include "libs/base/format.h"
 #include "libs/base/unique_fd.h"
 #include "libs/config/default_file.h"
@@ -100,11 +102,10 @@ Result<std::string> read_with(int flags, const std::string& path, std::size_t mo
     struct stat status{};
     if (!file || fstat(file.get(), &status) != 0) return failure(path);
     if (!S_ISREG(status.st_mode)) return Error{path + ": not a regular file"};
-    std::string text(std::min(static_cast<std::size_t>(status.st_size), most), '\0');
-    const ssize_t size = pread(file.get(), text.data(), text.size(), status.st_size - static_cast<off_t>(text.size()));
-    if (size < 0) return failure(path);
-    text.resize(static_cast<std::size_t>(size));
-    return text;
+    if (std::cmp_greater(status.st_size, most) && lseek(file.get(), -static_cast<off_t>(most), SEEK_END) < 0)
+        return failure(path);
+    Result<std::string> text = read_at_most(file.get(), most);
+    return text ? text : Error{formatted("{}: {}", path, text.error().text)};
 }
 
 }  // namespace

@@ -329,6 +329,12 @@ TEST(Convert, LettersOfAnOldCodePageBecomeUtf8AndAreTold) {
     EXPECT_NE(key.text.find("\"x-gr\xc3\xbc\xc3\x9f""e\": 1"), std::string::npos) << key.text;
 }
 
+TEST(Convert, ANoncharacterDoesNotChangeWithoutAWord) {
+    const Converted yaml = converted("corosync.conf", "totem {\n version: 2\n cluster_name: a\xef\xbf\xbe\n}\n");
+    ASSERT_FALSE(yaml.remarks.empty());
+    EXPECT_NE(yaml.remarks[0].find("another value than before"), std::string::npos) << yaml.remarks[0];
+}
+
 TEST(Convert, ValuesThatYamlWouldReadDifferentlyAreQuoted) {
     for (const std::string value : {"~", "null", "a: b", "# no comment", "[x]", "\"quoted\"", "back\\slash", "* alias", "- item", "@x", "{a", "yes"}) {
         const Converted yaml = converted("corosync.conf", "totem {\n version: 2\n}\nlogging {\n logfile: /x\n}\npload {\n}\nquorum {\n device {\n  net {\n   algorithm: lms\n  }\n }\n}\nsystem {\n}\n"

@@ -11,10 +11,10 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include <sstream>
 
+#include "libs/base/files.h"
 #include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/base/unique_fd.h"
@@ -38,9 +38,7 @@ std::multimap<pid_t, Listed> processes() {
     for (std::filesystem::directory_iterator at("/proc", ignored), end; at != end; at.increment(ignored)) {
         const auto pid = static_cast<pid_t>(std::strtol(at->path().filename().c_str(), nullptr, 10));
         if (pid <= 0) continue;
-        std::ostringstream stat;
-        stat << std::ifstream(at->path() / "stat").rdbuf();
-        const std::string text = stat.str();
+        const std::string text = beginning_of(at->path() / "stat", 4096);
         // The program's name ends at the last parenthesis; state and parent follow.
         const std::size_t name = text.find('(') + 1, name_end = text.rfind(')');
         std::istringstream fields(text.substr(name_end + 1));

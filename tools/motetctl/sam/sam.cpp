@@ -80,8 +80,8 @@ int list(const Invocation& line) {
         wire::Reply head;
         std::string body;
         if (!ask(*link, wire::Request::list, wanted, head, body)) return kNoAnswer;
-        for (std::size_t from = 0, end; (end = body.find('\n', from)) != body.npos; from = end + 1) {
-            Json app = Json::parse(body.substr(from, end - from), nullptr, false);
+        for (const std::string& one : lines_of(body)) {
+            Json app = Json::parse(one, nullptr, false);
             if (!app.is_object()) continue;
             wanted.after = std::max(wanted.after, app.value("id", std::uint64_t{0}));
             apps.push_back(std::move(app));

@@ -2,6 +2,7 @@
 #include <charconv>
 #include <nlohmann/json.hpp>
 
+#include "libs/base/text.h"
 #include "libs/metrics/openmetrics.h"
 #include "tools/motetctl/view/text.h"
 
@@ -39,14 +40,12 @@ Printed print_metrics(const Answer& answer, bool json) {
     nlohmann::ordered_json list = nlohmann::ordered_json::array();
     for (const auto& [process, section] : answer) {
         text.process(process, section.age_ms);
-        for (std::size_t from = 0; from < section.body.size();) {
-            const std::size_t end = std::min(section.body.find('\n', from), section.body.size());
+        for (const std::string& one : lines_of(section.body)) {
             Line line;
-            if (take(std::string_view(section.body).substr(from, end - from), line)) {
+            if (take(one, line)) {
                 text.add(line.name, line.type, line.value);
                 list.push_back({{"process", process}, {"name", line.name}, {"value", line.value}});
             }
-            from = end + 1;
         }
     }
     if (json) return {nlohmann::ordered_json{{"schema", kSchema}, {"values", list}}.dump(2, ' ', true, nlohmann::ordered_json::error_handler_t::replace) + "\n", true};

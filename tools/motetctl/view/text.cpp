@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/view/layout.h"
@@ -163,11 +164,7 @@ Printed print_status(const Answer& answer, bool json) {
         notices += text_of(supervisor, "refused_clients") + " connections refused: their users are not listed under uidgid\n";
     if (!notices.empty()) {
         out += "Notices\n";
-        for (std::size_t from = 0; from < notices.size();) {
-            const std::size_t end = notices.find('\n', from);
-            out += formatted("  {}\n", notices.substr(from, end - from));
-            from = end + 1;
-        }
+        for (const std::string& notice : lines_of(notices)) out += formatted("  {}\n", notice);
     }
     return {out, true};
 }
@@ -286,9 +283,8 @@ Printed print_events(const Answer& answer, bool json) {
     if (it == answer.end()) return {"motet's answer cannot be understood\n", false};
     // A line that cannot be read was damaged in its file; the others are what they are.
     Json events = Json::array();
-    const std::string& body = it->second.body;
-    for (std::size_t from = 0, end; (end = body.find('\n', from)) != body.npos; from = end + 1)
-        if (Json event = Json::parse(body.substr(from, end - from), nullptr, false); event.is_object()) events.push_back(std::move(event));
+    for (const std::string& line : lines_of(it->second.body))
+        if (Json event = Json::parse(line, nullptr, false); event.is_object()) events.push_back(std::move(event));
     if (json) return as_json({{"running", !answer.contains("down")}, {"events", events}});
     std::string out;
     for (const Json& event : events) {

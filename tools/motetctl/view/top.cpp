@@ -191,9 +191,8 @@ void Top::events(Lines& out, std::size_t most) const {
     const auto found = now_.events.find("events");
     std::vector<std::string> lines;
     if (found != now_.events.end()) {
-        const std::string& body = found->second.body;
-        for (std::size_t from = 0, end = 0; (end = body.find('\n', from)) != body.npos; from = end + 1) {
-            const Json event = Json::parse(body.substr(from, end - from), nullptr, false);
+        for (const std::string& line : lines_of(found->second.body)) {
+            const Json event = Json::parse(line, nullptr, false);
             if (!event.is_object()) continue;
             const std::string at = when(number_of(event, "time_ms"));
             lines.push_back(formatted("{}  {}: {}", at.substr(5, 14), text_of(event, "process"), text_of(event, "text")));

@@ -4,16 +4,15 @@
 #include <string_view>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 
 namespace motet::ctl {
 
 Values values_of(const Answer& answer) {
     Values out;
     for (const auto& [process, section] : answer) {
-        const std::string_view body = section.body;
-        for (std::size_t from = 0, end = 0; (end = body.find('\n', from)) != body.npos; from = end + 1) {
+        for (const std::string& line : lines_of(section.body)) {
             // type name value
-            const std::string_view line = body.substr(from, end - from);
             const std::size_t name = line.find(' '), text = line.find(' ', name == line.npos ? name : name + 1);
             if (name == line.npos || text == line.npos) continue;
             double number = 0;
