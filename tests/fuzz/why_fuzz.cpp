@@ -1,13 +1,24 @@
-// motetctl why on the report of another site: the files as tar prints them, their readers, the diagnosis and both views.
+// motetctl why on the report of another site: its files, their readers, the diagnosis and both views.
 #include "tests/fuzz/driver.h"
 #include "tools/motetctl/incidents/reading.h"
 #include "tools/motetctl/view/layout.h"
 #include "tools/motetctl/view/why.h"
 
+// Each file in `stream` is its size, a space, its name, a zero byte, and its contents.
+static std::map<std::string, std::string_view> files_in(std::string_view stream) {
+    std::map<std::string, std::string_view> files;
+    for (std::size_t end = 0; (end = stream.find('\0')) != std::string_view::npos;) {
+        const std::string head(stream.substr(0, end));
+        const std::string_view contents = stream.substr(end + 1, std::strtoul(head.c_str(), nullptr, 10));
+        files.emplace(head.substr(head.find(' ') + 1), contents);
+        stream.remove_prefix(end + 1 + contents.size());
+    }
+    return files;
+}
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace motet::ctl;
     const std::string_view stream(reinterpret_cast<const char*>(data), size);
-    (void)is_archive(stream);
     Reader reader;
     if (!reader.add_report(files_in(stream))) reader.add({"file", stream});
     if (reader.histories.front().events.empty()) MOTET_ASSERT(!reader.faults.empty(), "nothing was read, in silence");

@@ -49,7 +49,7 @@ tools_libmotetctl_la_LIBADD = libs/health/libhealth.la tools/libpacemakerxml.la
 bin_PROGRAMS += motetctl
 motetctl_SOURCES = tools/motetctl/main.cpp tools/motetctl/config/config.cpp tools/motetctl/config/config.h tools/motetctl/change/create.cpp tools/motetctl/change/create.h \
 	tools/motetctl/view/why_run.cpp tools/motetctl/view/why_run.h tools/motetctl/view/why_files.cpp tools/motetctl/view/why_files.h \
-	tools/motetctl/view/journal.cpp tools/motetctl/view/journal.h tools/motetctl/view/screen.cpp
+	tools/motetctl/view/archives.cpp tools/motetctl/view/archives.h tools/motetctl/view/journal.cpp tools/motetctl/view/journal.h tools/motetctl/view/screen.cpp
 motetctl_SOURCES += tools/motetctl/lock/command.cpp tools/motetctl/lock/command.h \
 	tools/motetctl/lock/contender.cpp tools/motetctl/lock/contender.h \
 	tools/motetctl/lock/descendants.cpp tools/motetctl/lock/descendants.h \
@@ -82,7 +82,7 @@ motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h tools/
 	tools/motetctl/remote/units.cpp tools/motetctl/remote/units.h \
 	tools/motetctl/view/report.cpp tools/motetctl/view/cluster_status.cpp
 motetctl_SOURCES += tools/motetctl/config/reading.cpp tools/motetctl/config/reading.h tools/motetctl/config/needs.cpp tools/motetctl/config/needs.h tools/motetctl/view/report_parts.cpp
-motetctl_LDADD += libs/client/libcfg.la
+motetctl_LDADD += libs/client/libcfg.la $(ARCHIVE_LIBS)
 # Flags of its own, so that the library's source is not shared with libtool's objects.
-motetctl_CXXFLAGS = $(AM_CXXFLAGS)
+motetctl_CXXFLAGS = $(AM_CXXFLAGS) $(ARCHIVE_CFLAGS)
 dist_man8_MANS += docs/man/motetctl-lock.8 docs/man/motetctl-sam.8 docs/man/motet-sam.8

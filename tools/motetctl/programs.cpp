@@ -62,13 +62,13 @@ void finish(Running& running, Outcome& outcome, const char* why_ended) {
     if (why_ended == nullptr) outcome.status = end.status;
 }
 
-void take(Running& running, Outcome& outcome, std::size_t most) {
+void take(Running& running, Outcome& outcome) {
     std::array<char, 65536> bytes{};
     const ssize_t size = read(running.output.get(), bytes.data(), bytes.size());
     if (size < 0 && errno == EINTR) return;
     if (size <= 0) return finish(running, outcome, nullptr);
-    if (outcome.output.size() + static_cast<std::size_t>(size) > most)
-        return finish(running, outcome, (formatted("the answer is longer than {} MiB", most >> 20)).c_str());
+    if (outcome.output.size() + static_cast<std::size_t>(size) > kOutputMax)
+        return finish(running, outcome, (formatted("the answer is longer than {} MiB", kOutputMax >> 20)).c_str());
     outcome.output.append(bytes.data(), static_cast<std::size_t>(size));
 }
 
@@ -87,7 +87,7 @@ void run_together(std::span<const Program> programs, std::span<Outcome> outcomes
         if (ready < 0 && errno == EINTR) continue;
         for (std::size_t i = 0; i < running.size(); ++i) {
             if (waiting[i].fd >= 0 && ready <= 0) finish(running[i], outcomes[i], late.c_str());
-            if (ready > 0 && waiting[i].revents != 0) take(running[i], outcomes[i], programs[i].output_max);
+            if (ready > 0 && waiting[i].revents != 0) take(running[i], outcomes[i]);
         }
     }
 }

@@ -10,12 +10,11 @@
 
 namespace motet::ctl {
 
-inline constexpr std::size_t kOutputMax = std::size_t{64} << 20;
+inline constexpr std::size_t kOutputMax = std::size_t{64} << 20;  // bytes; beyond, a program is ended
 
 struct Program {
     std::vector<std::string> words;  // the first is looked for in PATH
     std::string input = {};
-    std::size_t output_max = kOutputMax;  // bytes; beyond, it is ended
 };
 
 struct Outcome {
@@ -38,7 +37,7 @@ bool is_host(const std::string& text);
 
 // motetctl on another machine, by the user's own configuration of ssh. A shell reads `words` there, so they are constants.
 // For what is no host, a program that fails.
-Program over_ssh(const std::string& host, const std::string& words, bool may_prompt = false);
+Program over_ssh(const std::string& host, const std::string& words, bool may_prompt);
 
 // As a word that can be pasted into a shell.
 std::string quoted(const std::string& word);

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`motetctl why` on files as people send them, and on made-up ones: it tells the incident, or says what it could not read and fails."""
 
+import gzip
 import json
 import os
 import shutil
@@ -20,9 +21,9 @@ checks = Checks()
 os.environ["LD_LIBRARY_PATH"] = LIBRARIES
 
 
-def why(*words, given=None, path=""):
-    env = dict(os.environ, PATH=path + os.environ["PATH"])
-    command = ["prlimit", "--as=1073741824", binary("motetctl"), "--runtime-dir", "nowhere", "why", *words]
+def why(*words, given=None):
+    env = dict(os.environ, PATH="/nonexistent")  # No other program may be needed.
+    command = [shutil.which("prlimit"), "--as=1073741824", binary("motetctl"), "--runtime-dir", "nowhere", "why", *words]
     done = subprocess.run(command, input=given, capture_output=True, timeout=120, check=False, env=env)
     return done.returncode, done.stdout.decode(), done.stderr.decode()
 
@@ -44,16 +45,16 @@ def with_part(name, text):
 def reads():
     status, answer, _ = why(CABLE)
     checks.that("a report of 0.7 begins with its incident", status == 0 and "Cause     carrier-lost" in answer.splitlines()[1], answer)
-    for name, mode in (("ticket-4711", "w:gz"), ("a:b.json", "w"), ("report.tar.gz", "w:xz")):
+    for name, mode in (("ticket-4711", "w:gz"), ("a:b.json", "w"), ("report.tar.gz", "w:xz"), ("report", "w:bz2")):
         checks.that(f"the archive {name} is known by its content", why(pack(name, CABLE, mode)) == (0, answer, ""), why(name))
     checks.that("also in a pipe", why("/dev/stdin", given=Path("ticket-4711").read_bytes()) == (0, answer, ""))
     with open("ticket-4711", "rb") as file:
         done = subprocess.run([binary("motetctl"), "why", "/dev/stdin"], stdin=file, capture_output=True, text=True, timeout=60)
     checks.that("and as standard input", done.stdout == answer, done)
-    os.mkdir("programs")
-    Path("programs/tar").write_text(f'#!/bin/sh\necho >>runs\nexec {shutil.which("tar")} "$@"\n')
-    os.chmod("programs/tar", 0o755)
-    checks.that("it is unpacked once", why("ticket-4711", path="programs:")[0] == 0 and Path("runs").read_text() == "\n")
+    shutil.copytree(CABLE, "ticket/Störung")
+    for kind in ("zip", "gztar"):
+        said = why(shutil.make_archive("again", kind, "ticket"))
+        checks.that(f"a report is read that was packed again as {kind}, under a name that is no ASCII", said == (0, answer, ""), said)
     for number, file in enumerate(EVENTS):
         Path(f"{number}.gz").write_bytes(b"\xef\xbb\xbf" + file.read_bytes().replace(b"\n", b"\r\n"))
     said = why(*(f"{number}.gz" for number in range(len(EVENTS))))
@@ -98,7 +99,20 @@ def refuses():
         status, answer, complaint = why(with_part(name, text))
         checks.that(f"so is a damaged {name}", status == 1 and "carrier-lost" in answer and complaint.count("\n") == 1, complaint)
     Path("cut").write_bytes(Path("ticket-4711").read_bytes()[:-200])
-    for name, words in (("cut", "cut short"), (pack("other", "programs"), "no events.json"), ("missing", "No such file")):
+    Path("empty").touch()
+    os.mkdir("nothing")
+    huge, small = tarfile.TarInfo("journal"), tarfile.TarInfo("status")
+    huge.size = 3 << 30
+    Path("bomb").write_bytes(gzip.compress(huge.tobuf()) + gzip.compress(bytes(1 << 20)) * (3 << 10))
+    Path("crowd").write_bytes(gzip.compress(small.tobuf() * 70000))
+    for name, words in (
+        ("cut", "cut short"),
+        (pack("other", "nothing"), "no events.json"),
+        ("missing", "No such file"),
+        ("empty", "is empty"),
+        ("bomb", "more than 2 GiB"),
+        ("crowd", "more than 65536 members"),
+    ):
         said = why(name)
         checks.that(f"nothing is told of what cannot be opened: {words}", said[:2] == (2, "") and words in said[2], said)
 

@@ -179,7 +179,7 @@ TEST(MotetctlAskOthers, OnlyNamesAndAddressesReachSsh) {
     for (const char* good : {"192.0.2.1", "fd00::1", "fe80::1%eth0", "node-1.example.org"})
         EXPECT_TRUE(is_host(good)) << good;
     for (const char* bad : {"", "-oProxyCommand=x", "a b", "a;b", "$(a)", "a/b", "a\nb"}) EXPECT_FALSE(is_host(bad)) << bad;
-    EXPECT_NE(over_ssh("-x", "--json events").words[0], "ssh");
+    EXPECT_NE(over_ssh("-x", "agent", false).words[0], "ssh");
 }
 
 }  // namespace

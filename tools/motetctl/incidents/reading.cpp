@@ -1,7 +1,6 @@
 #include "tools/motetctl/incidents/reading.h"
 
 #include <algorithm>
-#include <charconv>
 #include <ctime>
 #include <optional>
 
@@ -167,27 +166,6 @@ bool Reader::add_report(const std::map<std::string, std::string_view>& files) {
         add({place, part(kPartNames[0]), part(kPartNames[1]), part(kPartNames[2]), part(kPartNames[3])});
     }
     return histories.size() > before;
-}
-
-bool is_archive(std::string_view beginning) {
-    constexpr std::size_t kTarMagicAt = 257;
-    for (const std::string_view magic : {"\x1f\x8b"sv, "BZh"sv, "\3757zXZ"sv, "\x28\xb5\x2f\xfd"sv})
-        if (beginning.starts_with(magic)) return true;
-    const std::string_view magic = beginning.substr(std::min(beginning.size(), kTarMagicAt));
-    return magic.starts_with("ustar\0"sv) || magic.starts_with("ustar  \0"sv);
-}
-
-std::map<std::string, std::string_view> files_in(std::string_view stream) {
-    std::map<std::string, std::string_view> files;
-    for (std::size_t end = 0; (end = stream.find('\0')) != std::string_view::npos;) {
-        const std::string_view head = stream.substr(0, end);
-        std::size_t size = 0;
-        std::from_chars(head.begin(), head.end(), size);
-        const std::string_view contents = stream.substr(end + 1, std::min(size, kPartBytesMax + 1));
-        files.emplace(head.substr(head.find(' ') + 1), contents);
-        stream.remove_prefix(end + 1 + contents.size());
-    }
-    return files;
 }
 
 std::vector<Json> events_of(std::string_view text) { return std::move(Reader().add({"", text}).events); }

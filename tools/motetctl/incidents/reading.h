@@ -42,11 +42,6 @@ private:
 // Whether `why` reads a file of this name in a report.
 inline constexpr std::array<std::string_view, 4> kPartNames{"events.json", "status.json", "fencing.xml", "warnings.json"};
 
-// By the first bytes, which tar and its compressors write.
-bool is_archive(std::string_view beginning);
-// Each file in `stream` is its size, a space, its name, a zero byte, and its contents up to one byte beyond kPartBytesMax.
-std::map<std::string, std::string_view> files_in(std::string_view stream);
-
 // The events of `motetctl events`, as text of the daemon or as JSON of another motetctl; none if they are refused.
 std::vector<Json> events_of(std::string_view text);
 // Of what `stonith_admin --history` prints as XML.

@@ -23,7 +23,7 @@ cs_error_t call(client::Request type, ByteView payload, std::string& text) {
     ipc::Outcome outcome = ipc::ClientLink::connect("confdb", static_cast<std::uint32_t>(payload.size()), link);
     if (outcome == ipc::Outcome::ok) outcome = link->call(static_cast<std::uint16_t>(type), {&payload, 1}, reply, size);
     if (outcome != ipc::Outcome::ok) return motet::client::to_cs(outcome);
-    Reader in(ByteView(reply).first(size));
+    motet::Reader in(ByteView(reply).first(size));
     const std::uint32_t result = in.u32();
     in.skip(sizeof(client::Reply) - sizeof result);
     text = as_text(in.rest());

@@ -1,8 +1,5 @@
 // motetctl report: what somebody who is asked for help wants to see, from all nodes, without a key.
-#include <sys/stat.h>
 #include <unistd.h>
-
-#include <filesystem>
 
 #include "libs/base/format.h"
 #include "tools/motetctl/change/survey.h"
@@ -12,11 +9,10 @@
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/remote/sessions.h"
+#include "tools/motetctl/view/archives.h"
 
 namespace motet::ctl {
 namespace {
-
-using namespace std::chrono_literals;
 
 constexpr int kOk = 0, kFailed = 1;
 constexpr std::size_t kPartsMax = 32;
@@ -29,13 +25,12 @@ std::string default_name() {
 }
 
 // The names come from other machines.
-Status unpack(const change::Reply& reply, const std::string& folder) {
+Status add_parts(const change::Reply& reply, const std::string& folder, FileTexts& files) {
     if (!reply.error.empty()) return Error{reply.error};
     if (reply.files.size() > kPartsMax) return Error{"its answer cannot be understood"};
+    files[folder] = "";
     for (const auto& [name, contents] : reply.files)
-        if (is_host(name) && name[0] != '.')
-            if (Status written = replace_file(std::filesystem::path(folder) / name, contents, 0600); !written)
-                return written;
+        if (is_host(name) && name[0] != '.') files[folder + name] = contents;
     return Done{};
 }
 
@@ -56,23 +51,20 @@ int run_report(const Invocation& invocation) {
     const std::vector<change::Reply> replies =
         survey->ask_each(sessions, change::act::CollectReport{}, "Collecting the report");
 
-    const Scratch scratch;
-    const std::string top = scratch.path() + "/motet-report";
-    if (scratch.path().empty() || mkdir(top.c_str(), 0700) != 0) return fail("no folder for temporary files");
+    const std::string top = "motet-report/";
+    FileTexts files{{top, ""}};
     Json nodes = Json::array(), missed = Json::array();
     std::string not_reached;
     for (std::size_t i = 0; i < machines.size(); ++i) {
         const change::Machine& one = (*survey)[machines[i]];
-        const Status got = unpack(
-            replies[i], formatted("{}/node{}{}", top, one.node.id, is_host(one.node.name) ? "-" + one.node.name : ""));
+        const Status got =
+            add_parts(replies[i],
+                      formatted("{}node{}{}/", top, one.node.id, is_host(one.node.name) ? "-" + one.node.name : ""), files);
         (got ? nodes : missed).push_back(one.node.id);
         if (!got) not_reached += formatted("Not reached: {}: {}\n", one.called(), got.error().text);
     }
-    if (!not_reached.empty()) (void)!replace_file(top + "/not-reached", not_reached, 0600);
-    const Outcome packed =
-        run_one({{"tar", "-czf", scratch.path() + "/packed", "-C", scratch.path(), "motet-report"}}, 200s);
-    const Result<std::string> bytes =
-        packed.status == 0 ? read_file(scratch.path() + "/packed", SIZE_MAX) : Error{"tar: " + packed.complaint()};
+    if (!not_reached.empty()) files[top + "not-reached"] = not_reached;
+    const Result<std::string> bytes = pack(files);
     if (const Status written = bytes ? replace_file(archive, *bytes, 0600) : bytes.error(); !written)
         return fail(written.error().text);
     if (invocation.json)
