@@ -175,7 +175,7 @@ def arrangements(checks: Checks, packages: Path) -> None:
     unit, rule, log = "/etc/systemd/system/corosync.service", "/etc/logrotate.d/corosync", "/var/log/cluster/corosync.log"
     run(NODE, f"cp /lib/systemd/system/corosync.service {unit}; sed -i 's/rotate 31/rotate 365/' {rule}; install -D /dev/null {log}")
     run(NODE, f"mkdir {unit}.d; cat >{unit}.d/site.conf", text="[Service]\nExecStartPre=-/sbin/modprobe softdog\n")
-    run(NODE, "echo Nice=-5 >>/lib/systemd/system/corosync.service")
+    run(NODE, "echo Nice=-5 >>/lib/systemd/system/corosync.service; systemctl daemon-reload")
     checks.that("the check names an edit of Debian's unit", "corosync.service was edited" in said_by(check), said_by(check))
     wanted = (f"{unit} takes", f"{unit}.d/site.conf: ExecStartPre=-/sbin/modprobe softdog", f"{rule}: ", f"{log} will be rotated")
     for teller, said in (("the check", said_by(check)), ("apt", install(NODE, packages))):

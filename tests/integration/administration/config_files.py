@@ -115,6 +115,20 @@ def create(checks: Checks, folder: str) -> None:
         checks.that(f"{what} is refused and leaves nothing", refused and not os.path.exists(f"{folder}/no"), p)
 
 
+def site_notes(checks: Checks, folder: str) -> None:
+    """The stand-in for systemctl answers as systemd 252 does; tests/machines has the real one."""
+    copy, first = write(f"{folder}/corosync.service", ""), write(f"{folder}/a b.conf", "[Service]\nType=forking\nRestart=always\n")
+    second = write(f"{folder}/c.conf", "[Service]\nRestart=no\nExecStartPre=-/sbin/modprobe softdog\n")
+    shown = f'Type=forking\nRestart=no\nFragmentPath={copy}\nDropInPaths="{first}" {second}\nNeedDaemonReload=yes\n'
+    shown += "ExecStartPre={ path=/sbin/modprobe ; argv[]=/sbin/modprobe softdog ; ignore_errors=yes ; pid=0 }\n"
+    write(f"{folder}/systemctl", f"#!/bin/sh\n[ \"$*\" = 'show corosync.service' ] && cat <<'END'\n{shown}END\n", 0o755)
+    os.environ["PATH"] = f"{folder}:{os.environ['PATH']}"
+    said = motetctl("list-site-notes").stdout
+    wanted = (f"{copy} takes the place", f"{first}: Type=forking", f"{second}: ExecStartPre=-/sbin/modprobe softdog")
+    checks.that("what systemd has in force is named with its file", all(one in said for one in wanted), said)
+    checks.that("what a later file takes back is not, and no reload is advised", not re.search("Restart=always|daemon-reload", said), said)
+
+
 def main() -> None:
     """All of it, in a folder that goes away."""
     need_knet()
@@ -124,6 +138,7 @@ def main() -> None:
         address(checks, folder)
         convert(checks, folder)
         create(checks, folder)
+        site_notes(checks, folder)
     checks.end()
 
 

@@ -5,16 +5,27 @@
 namespace motet::migrate {
 namespace {
 
-Steps judged(const Site& site) {
+Steps judged(Site site) {
+    site.unit.emplace_back("Id=corosync.service");
     Steps steps;
     judge_site(site, steps);
     return steps;
 }
 
-// What is said of one drop-in, after its name.
+// As systemd shows it.
+std::string command(const std::string& key, const std::string& program) {
+    return key + "={ path=" + program + " ; argv[]=" + program + " ; ignore_errors=no ; start_time=[n/a] ; pid=0 }";
+}
+
+// What is said of one drop-in, after its name, if systemd has all the commands of these tests in force.
 std::vector<std::string> notes_on_drop_in(const std::string& text) {
     Site site;
     site.drop_ins = {{"site.conf", text}};
+    site.unit = {"Restart=always"};
+    for (const char* key : {"ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop"})
+        for (const char* program : {"/sbin/modprobe", "/bin/chmod", "/bin/echo", "/root/a", "/root/wrapper", "/opt/a b",
+                                    "/usr/sbin/corosync", "/usr/local/sbin/wrapper", "/usr/local/sbin/corosync"})
+            site.unit.push_back(command(key, program));
     const std::vector<std::string> notes = judged(site).notes;
     EXPECT_TRUE(notes.at(0).starts_with("site.conf "));
     return {notes.begin() + 1, notes.end()};
@@ -37,9 +48,10 @@ TEST(SiteFiles, ACopyOfTheUnitIsNamed) {
 }
 
 TEST(SiteFiles, LinesThatMayFailAreQuoted) {
-    for (const std::string line : {"ExecStartPre=/sbin/modprobe softdog", "ExecStartPost=-/bin/chmod +x /root/a",
-                                   "ExecStop=!/root/a", "ExecStart=/root/wrapper /usr/sbin/corosync",
-                                   "ExecStart=+/usr/local/sbin/wrapper", "ExecStopPost=", "Restart=always"}) {
+    for (const std::string line :
+         {"ExecStartPre=/sbin/modprobe softdog", "ExecStartPost=-/bin/chmod +x /root/a", "ExecStop=!/root/a",
+          "ExecStart=/root/wrapper /usr/sbin/corosync", "ExecStart=+/usr/local/sbin/wrapper",
+          "ExecStopPost=", "Restart=always", "ExecStop=\"/opt/a b\"", "ExecStop=%h/a"}) {
         for (const std::string end : {"\n", "\r\n", ""}) {
             const std::vector<std::string> notes =
                 notes_on_drop_in(std::string("\xef\xbb\xbf[Service]\r\n  ").append(line + end));
@@ -62,17 +74,28 @@ TEST(SiteFiles, LinesThatWorkAsBeforeAreNot) {
     for (const std::string lines :
          {"ExecStartPre=+/sbin/modprobe softdog", "ExecStartPre=-+/root/a", "#ExecStartPre=/root/a",
           "; ExecStartPre=/root/a", "ExecStart=\nExecStart=/usr/sbin/corosync -f",
-          "ExecStartPre=+/bin/echo \\\n# a comment\n ExecStop=/root/a", "Restart=always\nRestart=no", "Nice=-20",
-          "[X-Site]\nExecStartPre=/root/a"})
+          "ExecStartPre=+/bin/echo \\\n# a comment\n ExecStop=/root/a", "Nice=-20", "[X-Site]\nExecStartPre=/root/a"})
         EXPECT_EQ(notes_on_drop_in("[Service]\n" + lines), std::vector<std::string>()) << lines;
 }
 
-TEST(SiteFiles, AForkingUnitIsAnObstacleUnlessALaterFileTakesThatBack) {
+TEST(SiteFiles, ALineIsNamedWithItsFileOnlyWhileSystemdHasItInForce) {
     Site site;
-    site.drop_ins = {{"a.conf", "[Service]\nType = forking\n"}};
+    site.drop_ins = {{"a.conf", "[Service]\nType = forking\nRestart=always\nExecStop=/root/a\n"}, {"b.conf", ""}};
+    site.unit = {"Type=forking", "Restart=always", command("ExecStop", "/root/a")};
     EXPECT_TRUE(judged(site).obstacles.at(0).starts_with("a.conf: Type=forking"));
-    site.drop_ins.push_back({"b.conf", "[Service]\nType=notify\n"});
+    EXPECT_EQ(judged(site).notes.size(), 4U);
+    site.unit = {"Type=notify", "Restart=no", command("ExecStop", "/root/b"), command("ExecStopPost", "/root/a")};
     EXPECT_TRUE(judged(site).obstacles.empty());
+    EXPECT_EQ(judged(site).notes.size(), 2U);
+}
+
+TEST(SiteFiles, WhatSystemdCannotTellIsSaid) {
+    Site site;
+    Steps unanswered;
+    judge_site(site, unanswered);
+    EXPECT_TRUE(unanswered.notes.at(0).starts_with("systemd does not answer"));
+    site.unit = {"NeedDaemonReload=yes"};
+    EXPECT_TRUE(judged(site).notes.at(0).contains("daemon-reload"));
 }
 
 TEST(SiteFiles, ASitesRuleForTheLogIsNamed) {

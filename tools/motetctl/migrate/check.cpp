@@ -105,7 +105,10 @@ void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
 // For a node on which nothing is left to be refused.
 std::vector<std::string> remarks_on_site() {
     migrate::Steps steps;
-    migrate::judge_site(migrate::this_site(), steps);
+    migrate::Site site = migrate::this_site();
+    // No reload is advised here: just after the installation, it can make systemd forget a running Corosync.
+    std::erase(site.unit, migrate::kUnitChanged);
+    migrate::judge_site(site, steps);
     std::ranges::move(steps.obstacles, std::back_inserter(steps.notes));
     return steps.notes;
 }

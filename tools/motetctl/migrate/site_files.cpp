@@ -41,22 +41,15 @@ struct Setting {
     std::string quoted() const { return formatted("{}: {}={}", path, key, value); }
 };
 
-// Those of the section [Service] that are still in force after the last file.
-std::vector<Setting> settings_of(const std::vector<SiteFile>& drop_ins) {
+// Those of the section [Service].
+std::vector<Setting> settings_in(const SiteFile& drop_in) {
     std::vector<Setting> settings;
-    for (const SiteFile& file : drop_ins) {
-        bool in_service = false;
-        for (const std::string_view line : logical_lines(file.text)) {
-            if (line.starts_with('[')) in_service = line == "[Service]";
-            const std::size_t sign = line.find('=');
-            if (!in_service || sign == std::string_view::npos) continue;
-            const Setting setting{file.path, std::string(trimmed(line.substr(0, sign))),
-                                  std::string(trimmed(line.substr(sign + 1)))};
-            // Commands add up until an empty value clears them.
-            if (setting.value.empty() || !setting.key.starts_with("Exec"))
-                std::erase_if(settings, [&](const Setting& earlier) { return earlier.key == setting.key; });
-            settings.push_back(setting);
-        }
+    bool in_service = false;
+    for (const std::string_view line : logical_lines(drop_in.text)) {
+        if (line.starts_with('[')) in_service = line == "[Service]";
+        if (const std::size_t sign = line.find('='); in_service && sign != std::string_view::npos)
+            settings.emplace_back(drop_in.path, std::string(trimmed(line.substr(0, sign))),
+                                  std::string(trimmed(line.substr(sign + 1))));
     }
     return settings;
 }
@@ -64,6 +57,16 @@ std::vector<Setting> settings_of(const std::vector<SiteFile>& drop_ins) {
 // A command may begin with signs, of which "+" lifts the restrictions of the unit.
 std::size_t after_signs(const std::string& command) {
     return std::min(command.find_first_not_of("@-:+!|"), command.size());
+}
+
+// systemd tells what is in force, and only the files tell where it stands. It shows a command without its signs, quotes and
+// specifiers, so only the beginning of the program is compared. A line that clears commands has left nothing to show.
+bool is_in_force(const Setting& one, const Site& site) {
+    if (!one.key.starts_with("Exec")) return std::ranges::contains(site.unit, formatted("{}={}", one.key, one.value));
+    const std::string command = one.value.substr(after_signs(one.value));
+    const std::string shown = formatted("{}={{ path={}", one.key, command.substr(0, command.find_first_of(" \t\"'%\\")));
+    return one.value.empty() ||
+           std::ranges::any_of(site.unit, [&](const std::string& line) { return line.starts_with(shown); });
 }
 
 bool is_engine(const std::string& command) {
@@ -93,11 +96,21 @@ std::string consequence(const Setting& one) {
            (restricted.empty() ? "" : ". It also " + restricted);
 }
 
-void judge_drop_ins(const std::vector<SiteFile>& drop_ins, Steps& steps) {
-    for (const SiteFile& file : drop_ins)
+void judge_drop_ins(const Site& site, Steps& steps) {
+    if (site.unit.empty())
+        steps.notes.emplace_back("systemd does not answer, so copies and drop-ins of corosync.service are not checked");
+    if (std::ranges::contains(site.unit, kUnitChanged))
+        steps.notes.emplace_back(
+            "the latest changes to the files of corosync.service are not checked; run systemctl daemon-reload, and check "
+            "again");
+    std::vector<Setting> settings;
+    for (const SiteFile& file : site.drop_ins) {
         steps.notes.push_back(file.path +
                               " also applies to Motet's unit; only its commands, Type= and Restart= are checked");
-    for (const Setting& one : settings_of(drop_ins)) {
+        settings.append_range(settings_in(file));
+    }
+    for (const Setting& one : settings) {
+        if (!is_in_force(one, site)) continue;
         if (one.key == "Type" && one.value == "forking")
             steps.obstacles.push_back(
                 one.quoted() + " lets the watchdog of Motet's unit kill the engine; remove that line and its ExecStart=");
@@ -158,7 +171,7 @@ void judge_site(const Site& site, Steps& steps) {
     if (!site.edited_unit.empty())
         steps.notes.push_back(site.edited_unit +
                               " was edited, and Motet's unit will replace it; move your changes into a drop-in");
-    judge_drop_ins(site.drop_ins, steps);
+    judge_drop_ins(site, steps);
     judge_rotations(site, steps);
 }
 

@@ -1,11 +1,12 @@
 #include "tools/motetctl/migrate/this_site.h"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
-#include <map>
+#include <iomanip>
+#include <sstream>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/programs.h"
 
@@ -15,10 +16,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::chrono::seconds kLookLimit{20};
-// The first that has a file of a name wins. The packages' own unit is in the last.
-constexpr std::array kUnitFolders{"/etc/systemd/system.control",   "/run/systemd/system.control",
-                                  "/etc/systemd/system",           "/run/systemd/system",
-                                  "/usr/local/lib/systemd/system", "/usr/lib/systemd/system"};
+constexpr const char* kPackagedUnit = "/lib/systemd/system/corosync.service";
 
 std::vector<fs::path> entries_of(const fs::path& folder) {
     std::vector<fs::path> found;
@@ -39,33 +37,22 @@ SiteFile read(const fs::path& path) {
     return {path, text ? *text : ""};
 }
 
-std::string unit_copy() {
-    std::error_code ignored;
-    for (const fs::path folder : kUnitFolders) {
-        const fs::path unit = folder / "corosync.service";
-        if (!fs::exists(unit, ignored)) continue;
-        const bool packaged = fs::equivalent(unit, fs::path(kUnitFolders.back()) / unit.filename(), ignored);
-        return is_file(unit) && !packaged ? unit.string() : "";
+// systemd puts a path with blanks in quotes.
+std::vector<std::string> paths_in(const std::vector<std::string>& unit, std::string_view property) {
+    std::vector<std::string> paths;
+    for (const std::string& line : unit) {
+        std::istringstream words(line.starts_with(property) ? line.substr(property.size()) : "");
+        for (std::string path; words >> std::quoted(path);)
+            if (is_file(path)) paths.push_back(path);
     }
-    return {};
+    return paths;
 }
 
 // dpkg prints a line that ends with the path for each file that was changed.
 std::string edited_unit() {
     const std::string changed = ctl::run_one({{"dpkg", "--verify", "corosync"}}, kLookLimit).output;
-    const std::string unit = "/lib/systemd/system/corosync.service";
+    const std::string unit = kPackagedUnit;
     return changed.find(unit + "\n") != std::string::npos && is_file(unit) ? unit : "";
-}
-
-std::vector<SiteFile> drop_ins() {
-    std::map<fs::path, fs::path> by_name;
-    for (const fs::path folder : kUnitFolders)
-        for (const fs::path& path : entries_of(folder / "corosync.service.d"))
-            if (path.extension() == ".conf") by_name.emplace(path.filename(), path);
-    std::vector<SiteFile> files;
-    for (const auto& [name, path] : by_name)
-        if (is_file(path)) files.push_back(read(path));
-    return files;
 }
 
 // logrotate passes over what editors and package managers leave behind.
@@ -100,11 +87,17 @@ std::vector<SiteFile> rotations() {
 }  // namespace
 
 Site this_site() {
-    Site site{unit_copy(), edited_unit(), drop_ins(), rotations(), {}};
+    Site site;
+    std::error_code ignored;
+    site.unit = lines_of(ctl::run_one({{"systemctl", "show", "corosync.service"}}, kLookLimit).output);
+    for (const std::string& path : paths_in(site.unit, "FragmentPath="))
+        if (!fs::equivalent(path, kPackagedUnit, ignored)) site.unit_copy = path;
+    for (const std::string& path : paths_in(site.unit, "DropInPaths=")) site.drop_ins.push_back(read(path));
+    site.edited_unit = edited_unit();
+    site.rotations = rotations();
     for (const char* folder : kLogFolders)
         for (const fs::path& path : entries_of(folder))
             if (path.extension() == ".log") site.logs.push_back(path);
-    std::error_code ignored;
     site.log_folders_are_one = fs::equivalent(kLogFolders[0], kLogFolders[1], ignored);
     return site;
 }
