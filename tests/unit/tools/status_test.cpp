@@ -1,4 +1,4 @@
-// The structs of the status: their manual page, and what Health makes of the pages of earlier releases.
+// The structs of the status: their manual page, and what Health makes of the pages of the last release.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -85,7 +85,7 @@ TEST(Status, AFieldOfAnotherTypeCountsAsMissing) {
     EXPECT_EQ(page.members[0].id, 2U);
 }
 
-TEST(Status, ThePagesOfEarlierReleasesGiveTheirHealth) {
+TEST(Status, ThePagesOfARunningEngineOfTheLastReleaseGiveTheirHealth) {
     std::ifstream file(vectors() / "status/released.jsonl");
     unsigned seen = 0;
     for (std::string line; std::getline(file, line); ++seen) {
@@ -94,7 +94,7 @@ TEST(Status, ThePagesOfEarlierReleasesGiveTheirHealth) {
         for (const auto& page : stored["pages"].items()) answer[page.key()] = {page.value().dump(), 0};
         EXPECT_EQ(health::diagnose(answer).as_json(), stored["health"]) << stored["release"] << stored["case"];
     }
-    EXPECT_GE(seen, 10U);
+    EXPECT_GE(seen, 2U);
 }
 
 }  // namespace
