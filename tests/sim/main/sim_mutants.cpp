@@ -319,7 +319,7 @@ struct Without : Mutator {
     explicit Without(std::uint64_t) {}
     void heartbeat(wire::Heartbeat& beat) override { strip(beat); }
 };
-void length(wire::Heartbeat& beat) { beat.lease_ms = beat.answer ? beat.lease_ms : 0; }
+void length(wire::Heartbeat& beat) { beat.lease_ms = beat.answer ? beat.lease_ms : UINT32_MAX; }
 void release(wire::Heartbeat& beat) { beat.released = beat.ended = false; }
 void farewells(wire::Heartbeat& beat) { beat.ended_sessions.clear(); }
 void doubt(wire::Heartbeat& beat) { beat.may_be_quorate.assign(beat.answer ? 1 : 0, beat.header.nodeid); }
