@@ -7,8 +7,8 @@ noinst_LTLIBRARIES += workers/quorum/libcore.la
 workers_quorum_libcore_la_SOURCES = workers/quorum/core/clients.cpp workers/quorum/core/compare.cpp workers/quorum/core/core.cpp \
 	workers/quorum/core/core.h workers/quorum/core/count.cpp workers/quorum/core/count.h workers/quorum/core/device.cpp \
 	workers/quorum/core/files.cpp workers/quorum/core/files.h workers/quorum/core/holding.cpp workers/quorum/core/leases.cpp \
-	workers/quorum/core/report.cpp workers/quorum/core/snapshot.cpp workers/quorum/core/tally.cpp workers/quorum/core/tally.h \
-	workers/quorum/core/voters.h workers/quorum/core/voting.cpp workers/quorum/core/voting.h workers/quorum/core/voting_snapshot.cpp
+	workers/quorum/core/report.cpp workers/quorum/core/tally.cpp workers/quorum/core/tally.h \
+	workers/quorum/core/voters.h workers/quorum/core/voting.cpp workers/quorum/core/voting.h
 
 # What every worker is made of besides its own service.
 WORKER_LIBS = libs/worker/libworker.la libs/ipc/libserver.la libs/feed/libfeed.la libs/ring/libring.la libs/loop/libloop.la \
@@ -20,7 +20,7 @@ workers_confdb_libcfg_core_la_SOURCES = workers/confdb/cfg.cpp workers/confdb/cf
 	workers/confdb/cfg_settings.cpp workers/confdb/cfg_settings.h \
 	workers/confdb/reload/agreement.cpp workers/confdb/reload/agreement.h workers/confdb/reload/carrying_out.cpp workers/confdb/reload/deciding.cpp \
 	workers/confdb/reload/reload.cpp workers/confdb/reload/reload.h workers/confdb/reload/retry.cpp workers/confdb/reload/retry.h workers/confdb/reload/rollout.cpp \
-	workers/confdb/reload/rollout.h workers/confdb/reload/saved.cpp workers/confdb/reload/trying.cpp workers/confdb/reload/vote.cpp workers/confdb/reload/vote.h \
+	workers/confdb/reload/rollout.h workers/confdb/reload/trying.cpp workers/confdb/reload/vote.cpp workers/confdb/reload/vote.h \
 	workers/confdb/cfg_shutdown.cpp workers/confdb/cfg_shutdown.h
 
 pkglibexec_PROGRAMS += motet-cpg

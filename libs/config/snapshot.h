@@ -41,6 +41,13 @@ public:
 
     Bytes encode() const;
     static Result<Snapshot> decode(ByteView bytes);   // refuses anything malformed
+    // For libs/base/archive.h.
+    Bytes saved_form() const { return encode(); }
+    bool load_form(const Bytes& form) {
+        Result<Snapshot> decoded = decode(form);
+        if (decoded) *this = std::move(*decoded);
+        return static_cast<bool>(decoded);
+    }
 
 private:
     std::map<std::string, std::string, std::less<>> entries_;

@@ -38,9 +38,6 @@ enum class Submit : std::uint16_t {
 inline constexpr std::uint64_t kOperationSwitchKey = 7, kOperationForgetKey = 8;
 // Membership carries this out too, and answers with a verdict. Text: u64 id of the trial, then a config::LinkTable.
 inline constexpr std::uint64_t kOperationTryLinks = 9;
-// With the number 0 it asks whether membership knows trials: one that does answers with a verdict. An earlier release passes it
-// on to the supervisor, where it means nothing.
-inline constexpr std::uint64_t kOperationDiscard = 6;
 
 struct SubmitHeader {
     std::uint32_t conn = 0;        // low 32 bits of the connection on whose behalf, 0: none

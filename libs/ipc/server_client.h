@@ -43,7 +43,7 @@ struct Server::Client {
     bool replied = false;             // it may keep a reply that is true until the next raise_epochs()
     std::uint64_t requests_taken = 0, replies = 0, events_given = 0, lags = 0;
 
-    // Changes whenever it takes an event. The libraries of release 0.7 move only the cursor, after an eighth of the ring.
+    // Changes whenever it takes an event. A client that does not count its events is seen to move by its cursor.
     std::uint64_t progress() const {
         return peer.page()->tail.load(std::memory_order_relaxed) + peer.page()->events_taken.load(std::memory_order_relaxed);
     }

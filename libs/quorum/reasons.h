@@ -6,7 +6,7 @@
 
 namespace motet::quorum {
 
-// Snapshots hold these numbers, and programs read the names: add only at the end.
+// The order is that of kReasons. Programs read the names there.
 enum class Reason : std::uint8_t {
     none,
     too_few_votes,

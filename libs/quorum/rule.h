@@ -4,10 +4,13 @@
 #include <algorithm>
 #include <compare>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/base/ids.h"
+#include "libs/base/plausible_time.h"
 #include "libs/base/time.h"
 #include "libs/config/keys.h"
 
@@ -41,8 +44,9 @@ struct Rule {
         NodeId id = 0;
         std::uint32_t votes = 0;
         friend auto operator<=>(const Node&, const Node&) = default;
+        MOTET_FIELDS(id, votes)
     };
-    // Nodes tell each other these five, and all releases order files by them in this sequence.
+    // Nodes tell each other these five, and all of them order files by them in this sequence.
     std::vector<Node> nodes = {};    // ascending
     std::uint32_t device_votes = 0;  // or those of the witness
     std::uint32_t needed = 0;        // of the votes of the list and the device
@@ -62,6 +66,15 @@ struct Rule {
     Duration device_sync_timeout =
         "quorum.device.sync_timeout"_key.by_default();  // the same while a ring is being synchronised
     friend auto operator<=>(const Rule&, const Rule&) = default;
+
+    MOTET_FIELDS(nodes, device_votes, needed, tie_breaker, last_man_standing, provider, arbiter, expected_votes,
+                 unlisted_votes, two_node, wait_for_all, auto_tie_breaker, allow_downscale, expected_votes_tracking,
+                 master_wins, preference, preferred_nodes, last_man_standing_window, device_timeout, device_sync_timeout)
+    bool is_valid() const {
+        return nodes.size() <= kNodesMax && preferred_nodes.size() <= kNodesMax &&
+               std::ranges::adjacent_find(nodes, std::greater_equal{}, &Node::id) == nodes.end() &&
+               is_plausible(last_man_standing_window) && is_plausible(device_timeout) && is_plausible(device_sync_timeout);
+    }
 
     // As other nodes know it. A file without a provider or a node list binds nobody.
     Rule told() const {

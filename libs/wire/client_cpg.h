@@ -13,8 +13,8 @@ inline constexpr std::uint32_t kAtomicMax = 1048576 - 1024;    // one multicast;
 inline constexpr std::uint32_t kMessageMax = 16u << 20;        // longest message in parts
 inline constexpr std::uint32_t kZeroCopyMax = 1048576;         // zcb sends, as in Corosync
 
-// The groups of `motetctl lock`; the lock's name follows the last two. Release 0.3 kept all locks in the first.
-inline constexpr std::string_view kLocks = "motet-locks", kLockQueues = "motet-locks/queue/", kLockHolders = "motet-locks/held/";
+// The groups of `motetctl lock`; the lock's name follows each.
+inline constexpr std::string_view kLockQueues = "motet-locks/queue/", kLockHolders = "motet-locks/held/";
 
 // Request types (ring record field `type`); the ring record's id is the request number.
 enum class Request : std::uint16_t {
@@ -30,7 +30,7 @@ enum class Request : std::uint16_t {
     iteration_end = 10,  // u64 iteration; reply
     finalize = 11,    // empty; reply; then the worker closes
     multicast_sync = 12, // MulticastRequest + payload; reply (zero-copy sends)
-    position = 13,    // empty; reply: Reply + PositionReply + AbandonedReply, which release 0.4 lacks
+    position = 13,    // empty; reply: Reply + PositionReply + AbandonedReply
 };
 
 struct Name {

@@ -3,13 +3,14 @@
 #pragma once
 #include <cstdint>
 
+#include "libs/base/fields.h"
 #include "libs/base/ids.h"
 
 namespace motet::wire::quorum_client {
 
 inline constexpr std::uint32_t kDeviceNameSize = 255;  // NUL included, as in the public header
 
-enum class Interface : std::uint32_t { quorum = 1, votequorum = 2 };
+enum class Interface : std::uint32_t { none = 0, quorum = 1, votequorum = 2 };   // none: not yet opened
 
 // Request types (ring record field `type`); the ring record's id is the request number. Every request has a reply.
 enum class Request : std::uint16_t {
@@ -43,12 +44,14 @@ struct TrackRequest {
 };
 struct DeviceName {
     char text[kDeviceNameSize + 1] = {};   // NUL-terminated within
+    MOTET_FIELDS(text)
 };
 struct PollRequest {
     std::uint64_t ring_seq = 0;
     std::uint32_t ring_rep = 0;
     std::uint32_t vote = 0;
     DeviceName name;
+    MOTET_FIELDS(ring_seq, ring_rep, vote, name)
 };
 struct MasterWinsRequest {
     DeviceName name;
@@ -62,7 +65,7 @@ struct Reply {
 struct LeaseReply {
     std::uint64_t ring_seq = 0;        // of the last ring that was synchronised
     std::uint32_t quorate = 0;
-    std::uint32_t older_release = 0;   // a member runs release 0.3
+    std::uint32_t reserved = 0;        // always 0
     std::uint32_t age_ms = 0;          // for how long no node outside that ring can have been quorate; 0 during a synchronisation
     std::uint32_t left_ms = 0;         // unless leases are renewed
 };

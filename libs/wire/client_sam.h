@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 
+#include "libs/base/fields.h"
 #include "libs/wire/sam_budget.h"
 
 namespace motet::wire::sam_client {
@@ -41,6 +42,7 @@ struct Change {
     std::uint32_t restarts = 0;
     std::int32_t exit_status = 0;         // of the last instance, as the parent reports it itself
     std::uint64_t child_since_ns = 0;     // CLOCK_REALTIME
+    MOTET_FIELDS(state, cause, instance, child, restarts, exit_status, child_since_ns)
 };
 struct Enrol {
     std::uint8_t key[kKeySize] = {};
@@ -92,8 +94,7 @@ enum class Event : std::uint16_t {
     recover = 1,     // Recover
     restart = 2,     // empty: an administrator wants a new instance
     fail = 3,        // empty: an administrator marks it failed
-    take_over = 4,   // empty, to a standby: the parent does not move. Only older libraries act on it
-    enrolled = 5,    // Enrolled
+    enrolled = 5,    // Enrolled. The number 4 is reserved.
 };
 struct Recover {
     std::uint32_t number = 0;
@@ -104,7 +105,7 @@ struct Recover {
 struct Enrolled {
     std::uint64_t id = 0;
     std::uint32_t want_data = 0, reserved = 0;
-    Budget budget;                        // older workers end before it, older libraries do not read it
+    Budget budget;
 };
 
 }  // namespace motet::wire::sam_client

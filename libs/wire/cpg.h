@@ -48,6 +48,13 @@ struct GroupName {
     explicit GroupName(std::string_view text);
     std::string_view text() const { return {value.data(), length}; }
     friend bool operator==(const GroupName& a, const GroupName& b) { return a.text() == b.text(); }
+
+    // For libs/base/archive.h.
+    std::string_view saved_form() const { return text(); }
+    bool load_form(std::string_view form) {
+        *this = GroupName(form);
+        return form.size() <= kNameMax;
+    }
 };
 
 // procjoin and procleave

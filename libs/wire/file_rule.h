@@ -13,12 +13,14 @@ struct FileRule {
     NodeId holder = 0;          // a node that has this file
     quorum::Rule rule;
     friend bool operator==(const FileRule&, const FileRule&) = default;
+    MOTET_FIELDS(version, holder, rule)
 };
 
 // A quorate ring, as one of its members describes it to a node outside.
 struct QuorateRing {
     FileRule file;
     std::uint32_t members = 0;
+    MOTET_FIELDS(file, members)
 
     // Of two rings that are quorate at once, the one that does not yield keeps its quorum. Both may yield.
     bool yields_to(const QuorateRing& other) const {

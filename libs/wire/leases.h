@@ -1,10 +1,12 @@
 // What membership and the quorum worker of one node tell each other about leases. Both read the same monotonic clock.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
 
 #include "libs/base/bytes.h"
+#include "libs/base/fields.h"
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
 #include "libs/wire/file_rule.h"
@@ -16,6 +18,7 @@ struct LeaseTable {
     struct Entry {
         NodeId node = 0;
         Instant until;
+        MOTET_FIELDS(node, until)
     };
     std::uint64_t epoch = 0;  // grows whenever membership waits for the worker to have read so far
     bool ringless = false;    // the node has left its ring and starts anew, as after a restart
@@ -29,17 +32,14 @@ struct LeaseTable {
     // The sequence of the ring in which this node, under sbd and without a majority of its own, has lost all peers. It is 0
     // again when the disk has taken a write.
     std::uint64_t disk_doubted_since = 0;
+
+    MOTET_FIELDS(epoch, ringless, entries, pending, outside, device, bad_links, disk_doubted_since)
+    bool is_valid() const { return std::max({entries.size(), pending.size(), bad_links.size()}) <= kNodesMax; }
 };
 
 // Appends.
 void encode_lease_table(const LeaseTable& table, Bytes& out);
-std::optional<LeaseTable> decode_lease_table(Reader& in);
-// Up to `bad_links`, where a table of release 0.7 ends.
-std::optional<LeaseTable> decode_lease_table_without_disk(Reader& in);
-// Up to `outside`, where a table of release 0.5 ends.
-std::optional<LeaseTable> decode_lease_table_without_device(Reader& in);
-// Up to `entries`, where a table of release 0.3 ends.
-std::optional<LeaseTable> decode_lease_table_head(Reader& in);
+std::optional<LeaseTable> decode_lease_table(ByteView bytes);
 
 // What the clients of the quorum worker can read by now. It travels as one word of shared memory.
 struct QuorumState {

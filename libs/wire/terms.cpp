@@ -9,8 +9,6 @@ constexpr auto kFunction = static_cast<std::uint32_t>(votequorum::Function::reco
 constexpr std::uint8_t kParameter = 65;
 constexpr std::size_t kBeforeParameter = 8, kBehindParameter = 7;
 
-}  // namespace
-
 void write_terms(Writer& out, const Terms& terms) {
     out.u64(terms.version);
     for (const std::string* text : {&terms.quorum, &terms.other}) {
@@ -44,7 +42,7 @@ bool read_files(Reader& in, std::vector<FileRule>& files) {
 void write_statement(Writer& out, const Statement& statement) {
     out.u64(statement.serial);
     out.u8(statement.quorate ? 1 : 0);
-    out.u8(0);  // release 0.3 does not count the votes of a node that says 1 here
+    out.u8(0);  // reserved
     write_terms(out, statement.terms);
     write_file_rule(out, statement.file);
     write_files(out, statement.binding);
@@ -54,21 +52,18 @@ void write_statement(Writer& out, const Statement& statement) {
     if (statement.heard) write_file_rule(out, *statement.heard);
 }
 
-bool read_statement_head(Reader& in, Statement& statement) {
+bool read_statement(Reader& in, Statement& statement) {
     statement.serial = in.u64();
     statement.quorate = in.u8() != 0;
     in.skip(1);
-    return read_terms(in, statement.terms);
-}
-
-bool read_statement(Reader& in, Statement& statement) {
-    if (!read_statement_head(in, statement)) return false;
-    if (in.remaining() == 0) return true;
+    if (!read_terms(in, statement.terms)) return false;
     if (!read_file_rule(in, statement.file) || !read_files(in, statement.binding)) return false;
     statement.members = in.u32();
     statement.counted_ring = in.u64();
     return in.u8() == 0 ? in.ok() : read_file_rule(in, statement.heard.emplace());
 }
+
+}  // namespace
 
 void encode_statement(Service service, const Statement& statement, Bytes& out) {
     Bytes body;

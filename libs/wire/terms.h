@@ -1,5 +1,5 @@
 // What a Motet node tells the others about its configuration. It travels behind votequorum's message "reconfigure" with a
-// parameter of its own, which Corosync and older releases pass over.
+// parameter of its own, which Corosync passes over.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "libs/base/bytes.h"
+#include "libs/base/fields.h"
 #include "libs/wire/file_rule.h"
 #include "libs/wire/service.h"
 
@@ -21,32 +22,29 @@ struct Terms {
     std::string quorum;         // those by which quorum is decided; empty: there is nothing to compare
     std::string other;
     friend bool operator==(const Terms&, const Terms&) = default;
+
+    MOTET_FIELDS(version, quorum, other)
+    bool is_valid() const { return quorum.size() <= kTermsTextMax && other.size() <= kTermsTextMax; }
 };
 
 struct Statement {
     std::uint64_t serial = 0;  // counts the sender's statements
     bool quorate = false;
     Terms terms;
-    // The rest is empty in a statement of release 0.3.
     FileRule file;                   // the sender's own
     std::vector<FileRule> binding;   // in the ring that it comes from
     std::uint32_t members = 0;       // of that ring
     std::uint64_t counted_ring = 0;  // the sequence of its last quorate ring, as Voting::quorate_ring() has it
     std::optional<FileRule> heard;   // of a quorate ring outside; it is in force for all members from here on
+
+    // This list is for a saved state. The wire has a layout of its own, which is in terms.cpp.
+    MOTET_FIELDS(serial, quorate, terms, file, binding, members, counted_ring, heard)
+    bool is_valid() const { return binding.size() <= kBindingFilesMax; }
 };
 
 // `service` is the one in whose step of a synchronisation it is sent. Appends.
 void encode_statement(Service service, const Statement& statement, Bytes& out);
 // Nothing for every other message.
 std::optional<Statement> decode_statement(ByteView message, bool swap);
-
-// Without the message around them.
-void write_terms(Writer& out, const Terms& terms);
-bool read_terms(Reader& in, Terms& terms);
-void write_statement(Writer& out, const Statement& statement);
-bool read_statement(Reader& in, Statement& statement);
-bool read_statement_head(Reader& in, Statement& statement);  // up to the terms
-void write_files(Writer& out, const std::vector<FileRule>& files);
-bool read_files(Reader& in, std::vector<FileRule>& files);
 
 }  // namespace motet::wire

@@ -59,8 +59,6 @@ public:
     virtual void changed() {}
     // Whether every later quorate ring will have a higher sequence, also after a power cut. For pure requests of the quorum worker.
     virtual bool is_stored(RingId) { return true; }
-    // As this worker, or its predecessor, has published it last; the epoch is 0 if none has.
-    virtual wire::QuorumState published_quorum() { return {}; }
     // To the supervisor, which does what this worker may ask for (libs/control/control.h) and ignores the rest. Lost when its
     // socket is full.
     virtual void tell(const control::Header& header, ByteView body) = 0;

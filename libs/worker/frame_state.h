@@ -1,10 +1,11 @@
-// What the frame itself must not forget, beside the service's snapshot. Pure.
+// What the frame itself must not forget, in front of the service's snapshot. Pure.
 #pragma once
 #include <cstdint>
 #include <vector>
 
 #include "libs/base/bytes.h"
-#include "libs/base/result.h"
+#include "libs/base/fields.h"
+#include "libs/feed/feed.h"
 
 namespace motet::worker {
 
@@ -17,14 +18,14 @@ struct FrameState {
     std::vector<std::uint64_t> known;                    // connections that the service knows
     // Submissions that found no room in the ring yet: kind of record, then header and body as they go into it.
     struct Waiting {
-        std::uint16_t kind = 0;
+        feed::Submit kind = feed::Submit::multicast;
         Bytes record;
+        MOTET_FIELDS(kind, record)
+        bool is_valid() const { return record.size() >= sizeof(feed::SubmitHeader); }
     };
     std::vector<Waiting> waiting, waiting_sync;
-};
 
-void encode_frame_state(const FrameState& state, Bytes& out);
-// The front of `bytes`; `rest` is the service's part.
-Result<FrameState> decode_frame_state(ByteView bytes, ByteView& rest);
+    MOTET_FIELDS(journal, delivery, submitted, submitted_sync, syncing, submitted_while_syncing, known, waiting, waiting_sync)
+};
 
 }  // namespace motet::worker

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <utility>
 
+#include "libs/base/archive.h"
 #include "libs/base/log.h"
 #include "libs/base/crash_point.h"
 #include "libs/worker/worker.h"
@@ -48,7 +49,7 @@ void Worker::snapshot() {
     uplink_.save(frame);
     frame_bytes_.clear();
     engine_bytes_.clear();
-    encode_frame_state(frame, frame_bytes_);
+    save(frame, frame_bytes_);
     if (!engine_->snapshot(engine_bytes_) || engine_bytes_.size() > kSnapshotMax ||
         !started_.journal->replace(frame_bytes_, engine_bytes_))
         fatal(name_ + ": its state is larger than can be kept (" + std::to_string(engine_bytes_.size()) + " bytes)", true);
@@ -184,15 +185,16 @@ void Worker::repeat(const Journal::Entry& entry) {
 }
 
 Status Worker::take_up(const Journal::Kept& kept) {
-    ByteView engine_part;
-    const Result<FrameState> frame = decode_frame_state(kept.snapshot, engine_part);
-    if (!frame) return frame.error();
-    started_.journal->mark(ring::Marker::restore, 0, frame->journal);
-    if (Status restored = engine_->restore(engine_part); !restored) return restored;
+    FrameState frame;
+    Loader loader(kept.snapshot);
+    loader(frame);
+    if (!loader.ok()) return error("the frame's state is damaged");
+    started_.journal->mark(ring::Marker::restore, 0, frame.journal);
+    if (Status restored = engine_->restore(loader.rest()); !restored) return restored;
     started_.journal->unmark();
-    cause_ = {frame->delivery, frame->journal};
-    known_.insert(frame->known.begin(), frame->known.end());
-    uplink_.restore(*frame);
+    cause_ = {frame.delivery, frame.journal};
+    known_.insert(frame.known.begin(), frame.known.end());
+    uplink_.restore(frame);
     for (std::size_t i = 0; i < kept.entries.size(); ++i) {
         repeating_ = i + 1 < kept.entries.size();   // whether the last was told to the supervisor is not known: twice is better than never
         mute_log(repeating_);

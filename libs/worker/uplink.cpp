@@ -53,8 +53,8 @@ void Uplink::save(FrameState& state) const {
     state.submitted_sync = submitted_sync_;
     state.syncing = syncing_;
     state.submitted_while_syncing = submitted_while_syncing_;
-    for (const Waiting& one : waiting_) state.waiting.push_back({static_cast<std::uint16_t>(one.kind), one.bytes});
-    for (const Waiting& one : waiting_sync_) state.waiting_sync.push_back({static_cast<std::uint16_t>(one.kind), one.bytes});
+    for (const Waiting& one : waiting_) state.waiting.push_back({one.kind, one.bytes});
+    for (const Waiting& one : waiting_sync_) state.waiting_sync.push_back({one.kind, one.bytes});
 }
 
 void Uplink::restore(const FrameState& state) {
@@ -69,7 +69,7 @@ void Uplink::restore(const FrameState& state) {
         for (const FrameState::Waiting& one : kept) {
             if (number++ < pushed) continue;
             waiting_bytes_ += one.record.size();
-            queue.push_back({.kind = static_cast<feed::Submit>(one.kind), .bytes = one.record});
+            queue.push_back({.kind = one.kind, .bytes = one.record});
         }
     };
     take(state.waiting, submitted_, pushed_, waiting_);

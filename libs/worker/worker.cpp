@@ -195,8 +195,7 @@ void Worker::apply(std::uint16_t type, ByteView payload) {
             }
             break;
         case feed::Delivery::leases: {
-            Reader in(payload);
-            const auto table = wire::decode_lease_table(in);
+            const auto table = wire::decode_lease_table(payload);
             if (!table) broken();
             engine_->on_leases(*table);
             break;

@@ -43,7 +43,6 @@ private:
     void close(ConnId conn, Close why) override;
     void changed() override;
     bool is_stored(RingId ring) override;
-    wire::QuorumState published_quorum() override;
     void tell(const control::Header& header, ByteView body) override;
 
     // ipc::Service: what the server asks.

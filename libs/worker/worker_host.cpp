@@ -73,8 +73,6 @@ void Worker::tell(const control::Header& header, ByteView body) {
     if (!repeating_) control::send(control::kChildFd, header, body);
 }
 
-wire::QuorumState Worker::published_quorum() { return wire::QuorumState::of(started_.submit.page()->quorum.load(std::memory_order_relaxed)); }
-
 bool Worker::is_stored(RingId ring) {
     const std::uint64_t from = started_.delivery.page()->unstored_from.load(std::memory_order_relaxed);
     return from == 0 || ring.seq < from;

@@ -167,8 +167,8 @@ class Rig {
 public:
     using Make = std::function<std::unique_ptr<worker::Engine>(worker::Host&)>;
 
-    Rig(Make make, std::vector<std::uint32_t> services, Draw& draw)
-        : draw(draw), make_(std::move(make)), services_(std::move(services)) {
+    Rig(Make make, std::vector<std::uint32_t> services, Draw& choices)
+        : draw(choices), make_(std::move(make)), services_(std::move(services)) {
         for (const std::uint32_t id : services_) ear_.services |= service_set(id);
         successor_ear_.services = ear_.services;
         engine_ = make_(ear_);

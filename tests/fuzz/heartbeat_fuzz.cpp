@@ -119,8 +119,7 @@ private:
         // The quorum worker is told what a peer has said of its ring, and must be able to read that.
         Bytes bytes;
         wire::encode_lease_table(table, bytes);
-        Reader in(bytes);
-        MOTET_ASSERT(wire::decode_lease_table(in));
+        MOTET_ASSERT(wire::decode_lease_table(bytes));
     }
 
     // What the membership process asks of the peers' reports.

@@ -2,6 +2,7 @@
 // able to go on: a status, a snapshot of its own, a ring change, time, the end of its clients. First byte: whose (0 to 3
 // the services, 4 the frame); the rest is the snapshot. With 128 added the service makes the snapshot, and each three bytes
 // of the rest change one of it: where, to what.
+#include "libs/base/archive.h"
 #include "libs/worker/frame_state.h"
 #include "tests/fuzz/engine_rig.h"
 #include "workers/confdb/engine.h"
@@ -66,12 +67,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const ByteView given(data + 1, size - 1);
     const std::uint8_t whose = data[0] % 128 % 5;
     if (whose == 4) {
-        ByteView rest;
-        const auto frame = worker::decode_frame_state(given, rest);
-        if (!frame) return 0;
-        Bytes again;
-        worker::encode_frame_state(*frame, again);
-        MOTET_ASSERT(worker::decode_frame_state(again, rest));
+        worker::FrameState frame;
+        if (load(given, frame)) MOTET_ASSERT(std::ranges::equal(saved(frame), given));
         return 0;
     }
     Nobody host;

@@ -1,5 +1,6 @@
 // The store behind cmap and the object database, with bounds that an input can reach: whatever has been stored is saved and
 // restored.
+#include "libs/base/archive.h"
 #include "tests/fuzz/driver.h"
 #include "workers/confdb/core/store.h"
 
@@ -65,9 +66,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     Watcher other;
     Store successor(other, limits);
-    const Bytes saved = store.save();
-    MOTET_ASSERT(successor.restore(saved), "what was saved is refused: %zu objects, %zu keys, %zu of %zu bytes",
+    const Bytes bytes = saved(store);
+    MOTET_ASSERT(load(bytes, successor), "what was saved is refused: %zu objects, %zu keys, %zu of %zu bytes",
                  store.objects(), store.keys(), store.bytes(), limits.bytes);
-    MOTET_ASSERT(successor.save() == saved && successor.bytes() == store.bytes());
+    MOTET_ASSERT(saved(successor) == bytes && successor.bytes() == store.bytes());
     return 0;
 }

@@ -57,7 +57,7 @@ LIBS_texts_fuzz := -lcrypto
 
 # Of these rooms only a part; of all others everything but what only a program needs.
 PART_libs/ipc := backlog overflow server server_laggards server_output
-PART_libs/worker := frame_state journal requests start
+PART_libs/worker := journal requests start
 PART_tests/fuzz := exercise
 PART_membership/trial := probe trial
 PART_libs/witness := channel messages

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "libs/base/archive.h"
 #include "workers/quorum/core/core.h"
 
 namespace {
@@ -96,7 +97,7 @@ public:
                  {node.ring, node.at_work, node.core.votes().last().expected(), node.core.votes().last().needed})
                 out.u32(number);
             out.u8(node.core.quorate() ? 1 : 0);
-            wire::write_files(out, node.core.binding_files());
+            save(node.core.binding_files(), bytes);
             key.append(as_text(bytes));
         }
         return key;

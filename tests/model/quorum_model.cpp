@@ -19,6 +19,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "libs/base/archive.h"
 #include "workers/quorum/core/voting.h"
 
 namespace {
@@ -258,7 +259,7 @@ public:
             scratch.push_back(static_cast<std::uint8_t>(n.ring | n.named << 4));
             scratch.push_back(static_cast<std::uint8_t>(n.reported));
             scratch.push_back(static_cast<std::uint8_t>(n.leases_ended));
-            n.votes.save(scratch);
+            save(n.votes, scratch);
         }
         Key k{0x9E3779B97F4A7C15ull, 0xC2B2AE3D27D4EB4Full};
         for (std::size_t i = 0; i < scratch.size(); i += 8) {

@@ -31,6 +31,7 @@ include tests/unit/sam.mk
 include tests/unit/examples.mk
 include tests/unit/quorum.mk
 include tests/unit/confdb.mk
+include tests/unit/snapshots.mk
 include tests/unit/knet.mk
 include tests/unit/tools.mk
 include tests/unit/rsm.mk

@@ -278,28 +278,6 @@ void Core::node_status(ConnId conn, std::uint64_t request, NodeId node, Output& 
     reply(conn, request, status, out);
 }
 
-void Core::save(Writer& out) const {
-    out.u8(synchronised_ ? 1 : 0);
-    out.u64(dropped_);
-    out.u32(static_cast<std::uint32_t>(members_.size()));
-    for (const NodeId node : members_) out.u32(node);
-    out.u32(static_cast<std::uint32_t>(connections_.size()));
-    for (const ConnId conn : connections_) out.u64(conn);
-    shutdown_.save(out);
-    reload_.save(out);
-}
-
-bool Core::restore(Reader& in) {
-    synchronised_ = in.u8() != 0;
-    dropped_ = in.u64();
-    const std::uint32_t members = in.u32();
-    if (members > kNodesMax) return false;
-    for (std::uint32_t i = 0; i < members && in.ok(); ++i) members_.push_back(in.u32());
-    const std::uint32_t connections = in.u32();
-    for (std::uint32_t i = 0; i < connections && in.ok(); ++i) connections_.insert(in.u64());
-    return shutdown_.restore(in) && reload_.restore(in) && in.ok();
-}
-
 std::string Core::status_json() const {
     return JsonWriter().open('{').field("clients", connections_.size()).field("reload", reload_.stage()).field("dropped", dropped_).close().str();
 }

@@ -50,13 +50,6 @@ public:
     void on_time(Instant now, Output& out);
 
     bool synchronised() const { return synchronised_; }
-    // Everything but settings and connections' existence outside, for a successor; restore() on a fresh core.
-    void save(Writer& out) const;
-    bool restore(Reader& in);
-    void save_rest(Writer& out) const { reload_.save_rest(out); }
-    bool restore_rest(Reader& in) { return reload_.restore_rest(in); }
-    void save_trial(Writer& out) const { reload_.save_trial(out); }
-    bool restore_trial(Reader& in) { return reload_.restore_trial(in); }
     const Reload& reload() const { return reload_; }
 
     std::string status_json() const;
@@ -86,6 +79,9 @@ private:
     std::uint64_t dropped_ = 0;
     Shutdown shutdown_;
     Reload reload_;
+
+    MOTET_FIELDS(members_, connections_, killed_, synchronised_, dropped_, shutdown_, reload_)
+    bool is_valid() const { return members_.size() <= kNodesMax; }
 };
 
 }  // namespace motet::cfg

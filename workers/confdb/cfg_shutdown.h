@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "libs/base/fields.h"
 #include "libs/base/time.h"
 #include "workers/confdb/cfg_output.h"
 
@@ -23,9 +24,6 @@ public:
     Instant deadline() const { return started_ ? Instant{} : due_; }
     void on_time(Instant now, Output& out);
 
-    void save(Writer& out) const;
-    bool restore(Reader& in);
-
 private:
     enum Flags : std::uint32_t { kRequest = 0, kRegardless = 1, kImmediate = 2 };
     void decide(bool stop, Output& out);
@@ -38,6 +36,8 @@ private:
     bool started_ = false;                   // due_ is to be counted from the next on_time()
     Duration patience_{};
     Instant due_ = kNever;
+
+    MOTET_FIELDS(trackers_, waiting_, asker_, request_, flags_, announced_, started_, patience_, due_)
 };
 
 }  // namespace motet::cfg

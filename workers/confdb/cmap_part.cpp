@@ -155,30 +155,8 @@ void CmapPart::on_outside(ByteView bytes) {
     if (news->statistics) core_.poll_statistics(*news->statistics);
 }
 
-void CmapPart::save(Writer& out) const {
-    core_.save(out);
-    version_.save(out);
-    out.u32(static_cast<std::uint32_t>(members_.size()));
-    for (const NodeId node : members_) out.u32(node);
-    out.u32(static_cast<std::uint32_t>(outside_.size()));
-    for (const auto& [key, page] : outside_) {
-        out.u8(page);
-        out.u8(static_cast<std::uint8_t>(key.size()));
-        out.bytes(as_bytes(key));
-    }
-}
-
-bool CmapPart::restore(Reader& in) {
-    if (!core_.restore(in) || !version_.restore(in)) return false;
-    const std::uint32_t members = in.u32();
-    if (members > kNodesMax) return false;
-    for (std::uint32_t i = 0; i < members; ++i) members_.push_back(in.u32());
-    const std::uint32_t outside = in.u32();
-    for (std::uint32_t i = 0; i < outside && in.ok(); ++i) {
-        const std::uint8_t page = in.u8();
-        outside_[std::string(as_text(in.bytes(in.u8())))] = page;
-    }
-    return in.ok();
+bool CmapPart::is_valid() const {
+    return members_.size() <= kNodesMax && std::ranges::all_of(outside_, [](const auto& entry) { return is_flat_name(entry.first); });
 }
 
 }  // namespace motet::confdb

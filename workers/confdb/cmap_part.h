@@ -29,8 +29,6 @@ public:
     bool is_pure_request(std::uint8_t number) const override;
     const pools::Pool* no_track_for(const worker::Asker& asker, ConnId conn, ByteView payload) const override;
     void settle() override;
-    void save(Writer& out) const override;
-    bool restore(Reader& in) override;
 
     bool wants_statistics() const { return core_.anybody_tracks_statistics(); }
     // What Pages::look() has brought.
@@ -55,6 +53,9 @@ private:
     std::map<std::string, std::uint8_t, std::less<>> outside_;   // keys that came from pages, by the page's number
     bool version_changed_ = false, cancel_changed_ = false;
     std::vector<std::uint64_t> dumps_wanted_;   // as the supervisor numbers them
+
+    MOTET_FIELDS(core_, version_, members_, outside_)
+    bool is_valid() const;
 };
 
 }  // namespace motet::confdb

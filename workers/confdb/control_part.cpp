@@ -14,8 +14,7 @@ namespace {
 
 static_assert(static_cast<std::uint64_t>(cfg::Operation::switch_key) == feed::kOperationSwitchKey &&
               static_cast<std::uint64_t>(cfg::Operation::forget_key) == feed::kOperationForgetKey &&
-              static_cast<std::uint64_t>(cfg::Operation::try_links) == feed::kOperationTryLinks &&
-              static_cast<std::uint64_t>(cfg::Operation::discard) == feed::kOperationDiscard);
+              static_cast<std::uint64_t>(cfg::Operation::try_links) == feed::kOperationTryLinks);
 
 constexpr std::uint64_t kShutdownTimeout_ms = 5000;
 constexpr std::string_view kReloading = "config.reload_in_progress", kTotemReloading = "config.totemconfig_reload_in_progress",
@@ -85,18 +84,7 @@ void ControlPart::close(ConnId conn, Close why) {
 }
 
 void ControlPart::operate(cfg::Operation what, std::uint64_t number, std::string_view text) {
-    if (what == cfg::Operation::prepare) ask_about_trials();    // this worker may have taken over since the ring formed
     shared_.host.operate(static_cast<std::uint32_t>(what), number, text);
-}
-
-// The membership process outlives an upgrade, and is replaced with a change of the ring.
-void ControlPart::ask_about_trials() {
-    if (!reload().tries_links()) shared_.host.operate(feed::kOperationDiscard, 0, {});
-}
-
-void ControlPart::on_complete(const feed::Complete& complete) {
-    ask_about_trials();
-    core_->on_complete(complete.all_motet, *this);
 }
 
 std::string ControlPart::digest_in_force() const { return std::string(settings_.config.get_or(config::kFileDigest, "")); }
@@ -190,23 +178,8 @@ void ControlPart::on_prepared(const control::Prepared& answer, std::string_view 
     core_->on_prepared(answer.number, prepared, *this);
 }
 
-void ControlPart::save_configuration(Writer& out) const {
-    for (const Bytes& bytes : {settings_.config.encode(), fresh_ ? fresh_->encode() : Bytes{}}) {
-        out.u32(static_cast<std::uint32_t>(bytes.size()));
-        out.bytes(bytes);
-    }
-}
-
-bool ControlPart::restore_configuration(Reader& in) {
-    auto running = config::Snapshot::decode(in.bytes(in.u32()));
-    const ByteView fresh = in.bytes(in.u32());
-    if (!in.ok() || !running) return false;
-    settings_.config = std::move(*running);
+bool ControlPart::on_loaded() {
     core_->on_settings(totem_of(settings_.config));
-    if (fresh.empty()) return true;
-    auto decoded = config::Snapshot::decode(fresh);
-    if (!decoded) return false;
-    fresh_ = std::move(*decoded);
     return true;
 }
 

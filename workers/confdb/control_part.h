@@ -21,7 +21,7 @@ public:
     void on_sync_started() override { core_->on_sync_started(); }
     void on_ring(const feed::Init& init) override { core_->on_ring(init.members, init.continuing, *this); }
     void on_process(feed::Step step) override { shared_.host.sync_done(step.service, step.round); }
-    void on_complete(const feed::Complete& complete) override;
+    void on_complete(const feed::Complete& complete) override { core_->on_complete(complete.all_motet, *this); }
     void on_message(const feed::Message& message) override { core_->on_message(message.from, message.body, message.foreign_order, *this); }
     void on_connect(ConnId conn, std::int32_t, std::uint32_t, std::uint32_t) override { core_->on_connect(conn); }
     void on_request(ConnId conn, std::uint8_t number, std::uint64_t request, ByteView payload) override;
@@ -29,17 +29,6 @@ public:
     bool is_pure_request(std::uint8_t number) const override;
     Instant deadline() const override { return core_->deadline(); }
     void on_time(Instant now) override { core_->on_time(now, *this); }
-    void save(Writer& out) const override { core_->save(out); }
-    bool restore(Reader& in) override { return core_->restore(in); }
-    // The configuration in force and one on its way, which older snapshots have not.
-    void save_configuration(Writer& out) const;
-    bool restore_configuration(Reader& in);
-    // What snapshots have from version 4 on.
-    void save_rest(Writer& out) const { core_->save_rest(out); }
-    bool restore_rest(Reader& in) { return core_->restore_rest(in); }
-    // And from version 6 on.
-    void save_trial(Writer& out) const { core_->save_trial(out); }
-    bool restore_trial(Reader& in) { return core_->restore_trial(in); }
     const cfg::Reload& reload() const { return core_->reload(); }
     void on_verdict(std::uint64_t number, std::string_view failure) { core_->on_verdict(number, failure, *this); }
 
@@ -50,8 +39,8 @@ public:
     void on_configuration(config::Snapshot fresh);
     // The same with keys that clients of this node have changed, which are in the store already.
     void on_own_change(config::Snapshot changed);
-    // This process has taken the place of one that died; `in_force`: what it was started with. `compare`: false where the state
-    // that it took up does not say which configuration belongs to it.
+    // This process has taken the place of one that died; `in_force`: what it was started with. `compare`: false if a newer
+    // configuration has come since, which is then put into force in any case.
     void on_successor(const config::Snapshot& in_force, bool compare);
 
 private:
@@ -69,7 +58,6 @@ private:
     std::uint64_t shutdown_timeout_ms() const override;
     std::string digest_in_force() const override;
 
-    void ask_about_trials();
     void take_configuration(config::Snapshot fresh);
 
     const Shared shared_;
@@ -79,6 +67,9 @@ private:
     std::unique_ptr<cfg::Core> core_;
     std::optional<config::Snapshot> fresh_;   // in force in the daemon, its keys not yet in the store
     mutable const ValueMap* links_ = nullptr;         // read once for each request
+
+    MOTET_FIELDS(*core_, settings_.config, fresh_)
+    bool on_loaded();
 };
 
 // The store after a change of configuration: keys of the new one set, keys of the sections that a reload replaces erased

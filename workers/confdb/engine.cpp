@@ -5,20 +5,17 @@
 #include <string>
 #include <utility>
 
+#include "libs/base/archive.h"
 #include "libs/base/log.h"
 #include "libs/status/services.h"
 #include "libs/wire/service.h"
 #include "libs/worker/start.h"
-#include "workers/confdb/cmap_part.h"
-#include "workers/confdb/control_part.h"
 #include "workers/confdb/fill.h"
-#include "workers/confdb/objects_part.h"
 #include "workers/confdb/targets.h"
 
 namespace motet::confdb {
 namespace {
 
-constexpr std::uint32_t kSnapshotVersion = 6, kWithoutTrial = 5, kWithoutGrants = 4, kWithoutConfiguration = 2;   // each has at its end what the one before lacks
 constexpr std::size_t kClientsMax = pools::kConnections.all;
 constexpr std::uint8_t kInForce = 0xFF;   // begins what a successor was started with: u8 Compare, configuration. Pages have lower numbers
 
@@ -29,25 +26,24 @@ Engine::Engine(const worker::Settings& settings, worker::Host& host) : host_(hos
     fill(store_, settings_.config, settings_.self);
     const Shared shared{host_, settings_, store_, changes_, grants_};
     changes_.add(grants_);
-    parts_.push_back(std::make_unique<CmapPart>(shared, pages_, live_));
-    parts_.push_back(std::make_unique<ControlPart>(shared, settings_, pages_, live_));
-    parts_.push_back(std::make_unique<ObjectsPart>(shared, live_));
+    cmap_ = std::make_unique<CmapPart>(shared, pages_, live_);
+    control_ = std::make_unique<ControlPart>(shared, settings_, pages_, live_);
+    objects_ = std::make_unique<ObjectsPart>(shared, live_);
+    parts_ = {cmap_.get(), control_.get(), objects_.get()};
     live_.resume();
 }
 
 Part* Engine::serving(std::uint32_t service) const {
     for (const auto& part : parts_)
-        if (part->service() == service) return part.get();
+        if (part->service() == service) return part;
     return nullptr;
 }
 
 Part* Engine::numbered(wire::confdb_client::Part number) const {
     for (const auto& part : parts_)
-        if (part->number() == number) return part.get();
+        if (part->number() == number) return part;
     return nullptr;
 }
-
-ControlPart& Engine::control() const { return static_cast<ControlPart&>(*numbered(wire::confdb_client::Part::cfg)); }
 
 void Engine::settle() {
     for (const auto& part : parts_) part->settle();
@@ -99,22 +95,22 @@ void Engine::on_message(const feed::Message& message) {
 }
 
 void Engine::on_verdict(std::uint64_t number, std::string_view failure) {
-    control().on_verdict(number, failure);
+    control_->on_verdict(number, failure);
     settle();
 }
 
 void Engine::on_connect(ConnId conn, std::int32_t pid, std::uint32_t uid, std::uint32_t gid) {
     if (clients_.size() >= kClientsMax) return host_.close(conn, worker::Close::reset);
-    clients_[conn] = {pid, uid, gid, nullptr};
+    clients_[conn] = {pid, uid, gid, std::nullopt};
 }
 
 void Engine::on_request(ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) {
     const auto client = clients_.find(conn);
     if (client == clients_.end()) return;
     Part* part = numbered(wire::confdb_client::part_of(type));
-    if (part == nullptr || (client->second.part != nullptr && client->second.part != part)) return host_.close(conn, worker::Close::violation);
-    if (client->second.part == nullptr) {
-        client->second.part = part;
+    if (part == nullptr || (client->second.part && client->second.part != part->number())) return host_.close(conn, worker::Close::violation);
+    if (!client->second.part) {
+        client->second.part = part->number();
         part->on_connect(conn, client->second.pid, client->second.uid, client->second.gid);
     }
     part->on_request(conn, wire::confdb_client::number_of(type), request, payload);
@@ -124,7 +120,7 @@ void Engine::on_request(ConnId conn, std::uint16_t type, std::uint64_t request, 
 void Engine::on_disconnect(ConnId conn) {
     const auto client = clients_.find(conn);
     if (client == clients_.end()) return;
-    Part* part = client->second.part;
+    Part* part = client->second.part ? numbered(*client->second.part) : nullptr;
     clients_.erase(client);
     if (part != nullptr) part->on_disconnect(conn);
     settle();
@@ -144,9 +140,8 @@ const pools::Pool* Engine::exhausted(const worker::Asker& asker, ConnId conn, st
 
 bool Engine::is_pure_request(ConnId conn, std::uint16_t type) const {
     const auto client = clients_.find(conn);
-    if (client == clients_.end() || client->second.part == nullptr) return false;
-    const Part* part = numbered(wire::confdb_client::part_of(type));
-    return part == client->second.part && part->is_pure_request(wire::confdb_client::number_of(type));
+    if (client == clients_.end() || client->second.part != wire::confdb_client::part_of(type)) return false;
+    return numbered(*client->second.part)->is_pure_request(wire::confdb_client::number_of(type));
 }
 
 Instant Engine::deadline() const {
@@ -165,8 +160,8 @@ void Engine::on_time(Instant now) {
 
 std::uint32_t Engine::service_of(ConnId conn) const {
     const auto client = clients_.find(conn);
-    if (client == clients_.end() || client->second.part == nullptr) return 0;
-    return client->second.part->service().value_or(0);
+    if (client == clients_.end() || !client->second.part) return 0;
+    return numbered(*client->second.part)->service().value_or(0);
 }
 
 // Configurations are inputs that a successor repeats; pages are this process's own.
@@ -187,13 +182,13 @@ void Engine::on_told(control::Message& message) {
     auto configuration = config::Snapshot::decode(message.body);
     switch (message.type()) {
         case control::Type::grants: grants_.on_list(message.as<control::Grants>(), message.body); break;
-        case control::Type::reload: control().on_reload(); break;
-        case control::Type::prepared: control().on_prepared(message.as<control::Prepared>(), as_text(message.body), configuration ? &*configuration : nullptr); break;
-        case control::Type::applied: control().on_applied(message.as<control::Applied>(), as_text(message.body)); break;
+        case control::Type::reload: control_->on_reload(); break;
+        case control::Type::prepared: control_->on_prepared(message.as<control::Prepared>(), as_text(message.body), configuration ? &*configuration : nullptr); break;
+        case control::Type::applied: control_->on_applied(message.as<control::Applied>(), as_text(message.body)); break;
         case control::Type::config:
             if (!configuration) MOTET_LOG(error, "the new configuration cannot be read: %s", configuration.error().text.c_str());
-            else if (message.as<control::Config>().by_client == 1) control().on_own_change(std::move(*configuration));
-            else control().on_configuration(std::move(*configuration));
+            else if (message.as<control::Config>().by_client == 1) control_->on_own_change(std::move(*configuration));
+            else control_->on_configuration(std::move(*configuration));
             break;
         default: break;
     }
@@ -208,7 +203,7 @@ std::string Engine::status_json() {
     page.keys = store_.keys();
     page.bytes = store_.bytes();
     page.changes = store_.version();
-    const cfg::Reload& reload = control().reload();
+    const cfg::Reload& reload = control_->reload();
     if (!reload.cut_off().why.empty()) page.cut_off = reload.cut_off().why, page.cut_off_by = reload.cut_off().file;
     if (!reload.untried().empty()) page.untried = reload.untried();
     return status::to_json(page);
@@ -226,71 +221,31 @@ Bytes Engine::look_outside(Instant now) {
         out.bytes(born_with.encode());
         return news;
     }
-    const auto* cmap = static_cast<const CmapPart*>(numbered(wire::confdb_client::Part::cmap));
-    return pages_.look(now, cmap->wants_statistics());
+    return pages_.look(now, cmap_->wants_statistics());
 }
 
 void Engine::on_outside(ByteView news) {
     if (news.size() > 2 && news.front() == kInForce) {
         const auto in_force = config::Snapshot::decode(news.subspan(2));
-        if (in_force) control().on_successor(*in_force, static_cast<Compare>(news[1]) == Compare::known);
+        if (in_force) control_->on_successor(*in_force, static_cast<Compare>(news[1]) == Compare::known);
         return settle();
     }
-    auto* cmap = static_cast<CmapPart*>(numbered(wire::confdb_client::Part::cmap));
     live_.pause();
-    cmap->on_outside(news);
+    cmap_->on_outside(news);
     live_.resume();
     settle();
 }
 
 bool Engine::snapshot(Bytes& out) const {
-    Writer to(out);
-    to.u32(kSnapshotVersion);
-    to.u8(synchronised_);
-    const Bytes store = store_.save();
-    to.u32(static_cast<std::uint32_t>(store.size()));
-    to.bytes(store);
-    to.u32(static_cast<std::uint32_t>(clients_.size()));
-    for (const auto& [conn, client] : clients_) {
-        to.u64(conn);
-        to.i32(client.pid);
-        to.u32(client.uid);
-        to.u32(client.gid);
-        to.u8(client.part != nullptr ? static_cast<std::uint8_t>(client.part->number()) : 0);
-    }
-    for (const auto& part : parts_) part->save(to);
-    live_.save(to);
-    control().save_configuration(to);
-    control().save_rest(to);
-    grants_.save(to);
-    control().save_trial(to);
+    save(*this, out);
     return true;
 }
 
+bool Engine::is_valid() const { return clients_.size() <= kClientsMax; }
+
 Status Engine::restore(ByteView state) {
-    Reader in(state);
-    const std::uint32_t version = in.u32();
-    if (version < kWithoutConfiguration || version > kSnapshotVersion) return error("confdb: a snapshot of another version");
-    synchronised_ = in.u8() != 0;
-    if (!store_.restore(in.bytes(in.u32())) || !in.ok()) return error("confdb: the snapshot's store does not decode");
-    const std::uint32_t clients = in.u32();
-    if (clients > kClientsMax) return error("confdb: a snapshot with %u clients, at most %zu", clients, kClientsMax);
-    for (std::uint32_t i = 0; i < clients && in.ok(); ++i) {
-        Client& client = clients_[in.u64()];
-        client.pid = in.i32();
-        client.uid = in.u32();
-        client.gid = in.u32();
-        client.part = numbered(static_cast<wire::confdb_client::Part>(in.u8()));
-    }
-    for (const auto& part : parts_)
-        if (!part->restore(in)) return error("confdb: a part of the snapshot does not decode");
-    if (!live_.restore(in)) return error("confdb: the keys that clients have changed do not decode");
-    if (version > kWithoutConfiguration && !control().restore_configuration(in)) return error("confdb: the configuration of the snapshot does not decode");
-    if (version >= kWithoutGrants && !control().restore_rest(in)) return error("confdb: the reload of the snapshot does not decode");
-    if (version > kWithoutGrants && !grants_.restore(in)) return error("confdb: the grants of the snapshot do not decode");
-    if (version > kWithoutTrial && !control().restore_trial(in)) return error("confdb: the trial of links of the snapshot does not decode");
-    if (!in.ok() || in.remaining() != 0) return error("confdb: the snapshot does not end where it should");
-    compare_ = version > kWithoutConfiguration ? Compare::known : Compare::unknown;
+    if (!load(state, *this)) return error("the confdb worker's snapshot is damaged");
+    compare_ = Compare::known;
     return Done{};
 }
 

@@ -1,19 +1,21 @@
 // The confdb worker in the frame all workers share: one store, and parts that serve it to clients and to other nodes.
 #pragma once
+#include <array>
 #include <map>
 #include <memory>
-#include <vector>
+#include <optional>
 
 #include "libs/worker/engine.h"
+#include "workers/confdb/cmap_part.h"
+#include "workers/confdb/control_part.h"
 #include "workers/confdb/core/fanout.h"
 #include "workers/confdb/core/store.h"
 #include "workers/confdb/live_keys.h"
+#include "workers/confdb/objects_part.h"
 #include "workers/confdb/pages.h"
 #include "workers/confdb/part.h"
 
 namespace motet::confdb {
-
-class ControlPart;
 
 class Engine final : public worker::Engine {
 public:
@@ -50,11 +52,11 @@ private:
     struct Client {
         std::int32_t pid = 0;
         std::uint32_t uid = 0, gid = 0;
-        Part* part = nullptr;   // null before its first request
+        std::optional<wire::confdb_client::Part> part;   // none before its first request
+        MOTET_FIELDS(pid, uid, gid, part)
     };
     Part* serving(std::uint32_t service) const;
     Part* numbered(wire::confdb_client::Part number) const;
-    ControlPart& control() const;
     void settle();
 
     worker::Host& host_;
@@ -65,12 +67,18 @@ private:
     Grants grants_;
     LiveKeys live_;
     Pages pages_;
-    std::vector<std::unique_ptr<Part>> parts_;
+    std::unique_ptr<CmapPart> cmap_;
+    std::unique_ptr<ControlPart> control_;
+    std::unique_ptr<ObjectsPart> objects_;
+    std::array<Part*, 3> parts_{};
     std::map<ConnId, Client> clients_;
     bool synchronised_ = false;
-    // The state was taken up from a process that died: it is compared with what is in force now. `unknown`: an older release's
-    // state does not say which configuration belongs to it.
+    // The state was taken up from a process that died: it is compared with what is in force now. `unknown`: a configuration
+    // has come since, so the two cannot be compared.
     enum class Compare : std::uint8_t { no, known, unknown } compare_ = Compare::no;
+
+    MOTET_FIELDS(synchronised_, store_, clients_, *cmap_, *control_, *objects_, live_, grants_)
+    bool is_valid() const;
 };
 
 }  // namespace motet::confdb

@@ -39,14 +39,13 @@ void Grants::on_set(std::string_view key, const Value& value) {
 }
 
 bool Grants::holds_back(worker::ConnId conn, std::uint64_t request, std::span<const ByteView> pieces) {
-    if (!changed_ || !confirms_) return false;
+    if (!changed_) return false;
     Reply& reply = replies_[conn] = {request, {}, changed_->second ? std::optional(changed_->first) : std::nullopt};
     for (const ByteView piece : pieces) Writer(reply.bytes).bytes(piece);
     return true;
 }
 
 void Grants::on_list(const control::Grants& head, ByteView ids) {
-    confirms_ = true;
     serial_ = std::max(serial_, head.serial);
     std::set<Subject> list;
     for (std::uint32_t id = 0; take(ids, id);) list.insert({list.size() >= head.users, id});
@@ -94,12 +93,11 @@ void Grants::settle() {
     auto under_way = static_cast<std::size_t>(
         std::ranges::count_if(wishes_, [](const auto& entry) { return entry.second.serial != 0; }));
     for (auto& [subject, wish] : wishes_) {
-        if (wish.serial != 0 || (confirms_ && under_way >= kWindow)) continue;
+        if (wish.serial != 0 || under_way >= kWindow) continue;
         wish.serial = ++serial_;
         ++under_way;
         host_.tell(control::header_of(control::Access{subject.group, subject.id, wish.granted, wish.serial}), {});
     }
-    if (!confirms_) wishes_.clear();
     if (!wishes_.empty()) return;
     repeat_at_ = {};
     for (const auto& [conn, reply] : std::exchange(replies_, {})) {
@@ -113,49 +111,6 @@ void Grants::on_time(Instant now) {
     if (deadline() > now) return;
     if (std::exchange(repeat_at_, now + kRepeatAfter) == Instant{}) return;
     for (auto& [subject, wish] : wishes_) wish.serial = 0;
-}
-
-void Grants::save(Writer& out) const {
-    out.u8(confirms_);
-    out.u64(serial_);
-    out.u64(static_cast<std::uint64_t>(repeat_at_.ns));
-    out.u32(static_cast<std::uint32_t>(wishes_.size()));
-    for (const auto& [subject, wish] : wishes_) {
-        out.u8(subject.group);
-        out.u32(subject.id);
-        out.u8(wish.granted);
-        out.u64(wish.serial);
-    }
-    out.u32(static_cast<std::uint32_t>(replies_.size()));
-    for (const auto& [conn, reply] : replies_) {
-        out.u64(conn);
-        out.u64(reply.request);
-        out.u8(reply.grants.has_value());
-        out.u8(reply.grants.value_or(Subject{}).group);
-        out.u32(reply.grants.value_or(Subject{}).id);
-        out.u32(static_cast<std::uint32_t>(reply.bytes.size()));
-        out.bytes(reply.bytes);
-    }
-}
-
-bool Grants::restore(Reader& in) {
-    confirms_ = in.u8() != 0;
-    serial_ = in.u64();
-    repeat_at_.ns = static_cast<std::int64_t>(in.u64());
-    for (std::uint32_t left = in.u32(); left != 0 && in.ok(); --left) {
-        const Subject subject{in.u8() != 0, in.u32()};
-        wishes_[subject] = {in.u8() != 0, in.u64()};
-    }
-    for (std::uint32_t left = in.u32(); left != 0 && in.ok(); --left) {
-        Reply& reply = replies_[in.u64()];
-        reply.request = in.u64();
-        const bool grants = in.u8() != 0;
-        const Subject subject{in.u8() != 0, in.u32()};
-        if (grants) reply.grants = subject;
-        const ByteView bytes = in.bytes(in.u32());
-        reply.bytes.assign(bytes.begin(), bytes.end());
-    }
-    return in.ok();
 }
 
 }  // namespace motet::confdb

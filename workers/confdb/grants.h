@@ -32,23 +32,23 @@ public:
     Instant deadline() const { return wishes_.empty() ? kNever : repeat_at_; }
     void on_time(Instant now);
 
-    void save(Writer& out) const;
-    bool restore(Reader& in);
-
 private:
     struct Subject {
         bool group = false;
         std::uint32_t id = 0;
         auto operator<=>(const Subject&) const = default;
+        MOTET_FIELDS(group, id)
     };
     struct Wish {
         bool granted = false;
         std::uint64_t serial = 0;  // 0: not under way
+        MOTET_FIELDS(granted, serial)
     };
     struct Reply {
         std::uint64_t request = 0;
         Bytes bytes;
         std::optional<Subject> grants;
+        MOTET_FIELDS(request, bytes, grants)
     };
     static std::optional<Subject> subject_of(std::string_view key);
     void refuse(Subject subject);
@@ -60,9 +60,10 @@ private:
     std::map<worker::ConnId, Reply> replies_;
     std::uint64_t serial_ = 0;
     Instant repeat_at_{};
-    bool confirms_ = false;  // a supervisor of release 0.3 sends no list
     bool copying_ = false;
     std::optional<std::pair<Subject, bool>> changed_;  // by this input
+
+    MOTET_FIELDS(wishes_, replies_, serial_, repeat_at_)
 };
 
 }  // namespace motet::confdb

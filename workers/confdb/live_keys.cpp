@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "libs/base/log.h"
+#include "libs/base/plausible_time.h"
 #include "libs/config/schema.h"
 #include "workers/confdb/fill.h"
 
@@ -113,20 +114,10 @@ void LiveKeys::on_time(Instant now) {
     next_ = std::max(next_, now - kPause * (kBurst - 1)) + kPause;
 }
 
-void LiveKeys::save(Writer& out) const {
-    const Bytes pending = config::encode(pending_);
-    out.u64(static_cast<std::uint64_t>(next_.ns));
-    out.u32(static_cast<std::uint32_t>(pending.size()));
-    out.bytes(pending);
-}
-
-bool LiveKeys::restore(Reader& in) {
-    next_ = Instant{static_cast<std::int64_t>(in.u64())};
-    const std::uint32_t size = in.u32();
-    auto pending = config::decode_live(in.bytes(size));
-    if (!in.ok() || !pending) return false;
-    pending_ = std::move(*pending);
-    return true;
+bool LiveKeys::is_valid() const {
+    for (const auto& [key, value] : pending_)
+        if (key.empty() || key.size() > config::kKeyMax || (value && value->size() > config::kValueMax)) return false;
+    return pending_.size() <= config::kLiveMax && is_plausible(next_);
 }
 
 }  // namespace motet::confdb

@@ -25,8 +25,6 @@ public:
     void settle();
     Instant deadline() const { return pending_.empty() ? kNever : next_; }
     void on_time(Instant now);
-    void save(Writer& out) const;
-    bool restore(Reader& in);
 
     // With the changes of which the supervisor has not been told yet.
     config::Snapshot with_pending(config::Snapshot running) const;
@@ -38,6 +36,9 @@ private:
     config::LiveChanges pending_;
     Instant next_{};
     bool paused_ = true, derive_ = false;
+
+    MOTET_FIELDS(pending_, next_)
+    bool is_valid() const;
 };
 
 }  // namespace motet::confdb

@@ -26,13 +26,13 @@ public:
     const pools::Pool* no_track_for(const worker::Asker& asker, ConnId, ByteView) const override {
         return pools::kTracks.has_room(asker.use([this](ConnId conn) { return core_.tracks(conn); })) ? nullptr : &pools::kTracks;
     }
-    void save(Writer& out) const override { core_.save(out); }
-    bool restore(Reader& in) override { return core_.restore(in); }
 
 private:
     worker::Host& host_;
     HostOutput out_;
     Objects core_;
+
+    MOTET_FIELDS(core_)
 };
 
 }  // namespace motet::confdb

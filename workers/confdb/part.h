@@ -1,6 +1,7 @@
 // One of the services that the confdb worker is: it has a number in the types of requests, its own connections, and perhaps
-// a service id between nodes. Parts share the store. To add one: a class like this, a line in engine.cpp, a number in
-// libs/wire/client_confdb.h. The rules of worker::Engine (deterministic, silent between inputs) are the parts' too.
+// a service id between nodes. Parts share the store. To add one: a class like this with a list of its fields, a member of Engine
+// that is in its list, and a number in libs/wire/client_confdb.h.
+// The rules of worker::Engine (deterministic, silent between inputs) are the parts' too.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -55,10 +56,6 @@ public:
     virtual void on_time(Instant) {}
     // After every input: for what may not be done inside a Listener.
     virtual void settle() {}
-
-    // The part's own state, without the store. restore() is called on a fresh part; false: impossible content.
-    virtual void save(Writer& out) const = 0;
-    virtual bool restore(Reader& in) = 0;
 };
 
 }  // namespace motet::confdb

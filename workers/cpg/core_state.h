@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "libs/base/bytes.h"
+#include "libs/base/fields.h"
 #include "libs/base/ids.h"
 #include "libs/base/pools.h"
 #include "libs/wire/client_cpg.h"
@@ -57,11 +58,14 @@ enum class Code : std::uint32_t {
 struct Assembly {
     Bytes bytes;
     std::uint32_t total = 0;
+    MOTET_FIELDS(bytes, total)
+    bool is_valid() const { return total <= wire::cpg_client::kMessageMax && bytes.size() <= total; }
 };
 struct Member {
     NodeId node = 0;
     std::uint32_t pid = 0;
     std::unique_ptr<Assembly> assembly;
+    MOTET_FIELDS(node, pid, assembly)
 };
 // Exists while it has members.
 struct Group {
@@ -72,6 +76,8 @@ struct Group {
     // For the status page only: a digest of the ring and the members that it has last shown, and since when.
     mutable std::uint64_t shown = 0;
     mutable Instant shown_since = {};
+    MOTET_FIELDS(name, born, members, listeners)
+    bool is_valid() const;
 };
 struct Change {
     NodeId node = 0;
@@ -82,6 +88,7 @@ struct Process {
     GroupName group;
     NodeId node = 0;
     std::uint32_t pid = 0;
+    MOTET_FIELDS(group, node, pid)
     friend bool operator<(const Process& a, const Process& b) {
         if (const int order = a.group.text().compare(b.group.text()); order != 0) return order < 0;
         return a.node != b.node ? a.node < b.node : a.pid < b.pid;
@@ -94,10 +101,13 @@ struct Iteration {
         std::uint32_t group = 0;  // index into names
         NodeId node = 0;
         std::uint32_t pid = 0;
+        MOTET_FIELDS(group, node, pid)
     };
     std::vector<GroupName> names;
     std::vector<Entry> entries;
-    std::size_t next = 0;
+    std::uint32_t next = 0;
+    MOTET_FIELDS(names, entries, next)
+    bool is_valid() const;
 };
 // A long message of a client, until its last part is here.
 struct Collection {
@@ -106,6 +116,8 @@ struct Collection {
     Guarantee guarantee = Guarantee::agreed;
     std::uint32_t total = 0;
     Bytes bytes;
+    MOTET_FIELDS(open, interrupted, guarantee, total, bytes)
+    bool is_valid() const { return total <= wire::cpg_client::kMessageMax && bytes.size() <= total; }
 };
 enum class Standing : std::uint8_t { unjoined, joining, joined, leaving };
 struct Connection {
@@ -117,6 +129,8 @@ struct Connection {
     GroupName group;
     Collection collection;
     std::map<std::uint64_t, Iteration> iterations;
+    MOTET_FIELDS(introduced, closing, wants_totem, wants_initial_totem, standing, pid, group, collection, iterations)
+    bool is_valid() const { return iterations.size() <= kIterationsMax; }
 };
 
 struct TextHash {
@@ -145,8 +159,6 @@ public:
     void on_request(ConnId conn, wire::cpg_client::Request type, std::uint64_t request, ByteView payload, Output& out);
     void on_disconnect(ConnId conn, Output& out);
 
-    void snapshot(Bytes& out) const;
-    bool restore(ByteView bytes);
     NodeId self() const { return self_; }
     bool introduced(ConnId conn) const {
         const auto found = connections_.find(conn);
@@ -242,6 +254,12 @@ private:
     std::set<Process> left_;    // leaves delivered in this round: a join list sent before them may come after them
 
     Bytes buffer_;  // for what is built and sent within one call
+
+    // What a successor gets: core_snapshot.cpp
+    MOTET_FIELDS(self_, synchronised_, dropped_, dropped_unjoined_, groups_, groups_born_, iterations_born_, connections_, local_,
+                 announced_ring_, ring_, lock_holders_, announced_members_, members_, departed_, step_, round_, listed_, left_)
+    bool is_valid() const;
+    bool on_loaded();
 };
 
 template <class T>

@@ -19,8 +19,8 @@ std::vector<NodeId> sorted_copy(std::span<const NodeId> nodes) {
 }
 
 // The halves of a split pair take the same ring sequence, so a node that is alone counts its locks' holders from a number of
-// its own. Fibonacci hashing keeps those numbers far apart, and leaves 2^31 for the count. Larger rings count from 0, as
-// their members of release 0.4 do.
+// its own. Fibonacci hashing keeps those numbers far apart, and leaves 2^31 for the count. All members of a larger ring
+// count from 0.
 std::uint64_t first_lock_count(const std::vector<NodeId>& members) {
     constexpr std::uint64_t kRange = std::uint64_t{1} << 31, kGoldenSection = 1327217885;
     return members.size() == 1 ? members.front() * kGoldenSection % kRange : 0;

@@ -19,12 +19,6 @@ void CpgEngine::on_request(ConnId conn, std::uint16_t type, std::uint64_t reques
     core_.on_request(conn, static_cast<wire::cpg_client::Request>(type), request, payload, *this);
 }
 
-// The command under a lock needs time to end. A newcomer of release 0.4 waits for that only after a new ring, so at a stop the
-// members of a lock's queue go with their node.
-void CpgEngine::on_disconnect(ConnId conn) {
-    if (!stopping_ || !group_of(conn).starts_with(wire::cpg_client::kLockQueues)) core_.on_disconnect(conn, *this);
-}
-
 // What a request will take is not known yet: there has to be room for the most that it can.
 const pools::Pool* CpgEngine::exhausted(const worker::Asker& asker, ConnId conn, std::uint16_t type, ByteView) const {
     if (static_cast<wire::cpg_client::Request>(type) == wire::cpg_client::Request::iteration_start) {
@@ -36,7 +30,7 @@ const pools::Pool* CpgEngine::exhausted(const worker::Asker& asker, ConnId conn,
 }
 
 Status CpgEngine::restore(ByteView state) {
-    if (!core_.restore(state)) return error("the groups' snapshot is of another version or damaged");
+    if (!core_.restore(state)) return error("the groups' snapshot is damaged");
     return Done{};
 }
 

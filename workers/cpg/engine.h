@@ -27,8 +27,7 @@ public:
     void on_message(const feed::Message& message) override;
     void on_connect(ConnId conn, std::int32_t pid, std::uint32_t uid, std::uint32_t gid) override;
     void on_request(ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) override;
-    void on_disconnect(ConnId conn) override;
-    void on_stopping() override { stopping_ = true; }
+    void on_disconnect(ConnId conn) override { core_.on_disconnect(conn, *this); }
     const pools::Pool* exhausted(const worker::Asker& asker, ConnId conn, std::uint16_t type, ByteView payload) const override;
     std::string_view group_of(ConnId conn) const override { return core_.holdings(conn).group; }
     std::vector<ConnId> awaited_readers() const override { return core_.lockspaces_losing_a_node(); }
@@ -61,7 +60,6 @@ private:
 
     worker::Host& host_;
     Core core_;
-    bool stopping_ = false;
     Instant (*clock_)();
     std::array<Instant, kAbandonedSlots> abandoned_;
 };

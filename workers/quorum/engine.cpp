@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "libs/base/archive.h"
 #include "libs/base/log.h"
 #include "libs/loop/loop.h"
 #include "libs/worker/start.h"
@@ -18,9 +19,6 @@ OwnFile read(const config::Snapshot& config) {
     for (const std::string& line : remarks) MOTET_LOG(warning, "quorum: %s", line.c_str());
     return own_file(config);
 }
-
-// Inputs by way of on_outside(). The first three are in journals of older releases only.
-enum class Outside : std::uint8_t { config = 1, expected_votes = 2, cancel_wait_for_all = 3, in_force = 4, after_upgrade = 5 };
 
 }  // namespace
 
@@ -79,24 +77,7 @@ void QuorumEngine::on_config(ByteView bytes, bool reload) {
 
 Bytes QuorumEngine::look_outside(Instant) {
     const config::Snapshot born_with = std::exchange(born_with_, {});
-    if (!std::exchange(successor_, false)) return {};
-    Bytes news;
-    Writer out(news);
-    out.u8(static_cast<std::uint8_t>(older_.epoch != 0 ? Outside::after_upgrade : Outside::in_force));
-    if (older_.epoch != 0) out.u8(older_.quorate ? 1 : 0);
-    out.bytes(born_with.encode());
-    return news;
-}
-
-void QuorumEngine::on_outside(ByteView bytes) {
-    Reader in(bytes);
-    switch (static_cast<Outside>(in.u8())) {
-        case Outside::config: return on_config(in.rest(), true);
-        case Outside::after_upgrade: core_.on_predecessor(in.u8() != 0, *this); [[fallthrough]];
-        case Outside::in_force: return on_config(in.rest(), false);
-        case Outside::expected_votes: return core_.on_stored(in.u32());
-        case Outside::cancel_wait_for_all: return core_.on_cancel_wait_for_all(*this);
-    }
+    return std::exchange(successor_, false) ? born_with.encode() : Bytes();
 }
 
 std::string QuorumEngine::status_json() { return core_.status_json(loop::monotonic_now()); }
@@ -129,16 +110,14 @@ void QuorumEngine::values(metrics::ValueWriter& out) const {
 }
 
 bool QuorumEngine::snapshot(Bytes& out) const {
-    out.push_back(synchronised_ ? 1 : 0);
-    core_.save(out);
+    save(*this, out);
     return true;
 }
 
 Status QuorumEngine::restore(ByteView state) {
-    if (state.empty() || !core_.restore(state.subspan(1))) return error("the quorum snapshot is not one of this version");
-    synchronised_ = state[0] != 0;
+    const NodeId self = core_.self();
+    if (!load(state, *this) || core_.self() != self) return error("the quorum worker's snapshot is damaged");
     successor_ = true;
-    if (Core::is_older(state.subspan(1))) older_ = host_.published_quorum();
     quorate_since_ = loop::monotonic_now();
     return Done{};
 }

@@ -39,7 +39,7 @@ public:
     // A successor compares what it was started with to what its predecessor knew.
     Instant outside_due() const override { return successor_ ? Instant{} : kNever; }
     Bytes look_outside(Instant) override;
-    void on_outside(ByteView bytes) override;
+    void on_outside(ByteView bytes) override { on_config(bytes, false); }
 
     bool snapshot(Bytes& out) const override;
     Status restore(ByteView state) override;
@@ -65,8 +65,9 @@ private:
     // Only the answer to a pure request depends on it, and a successor's later reading of the clock errs on the safe side.
     Instant quorate_since_, device_current_;
     config::Snapshot born_with_;   // the configuration that this process was started with, until it has been looked at
-    wire::QuorumState older_;      // as a predecessor of an older release has left it
     bool successor_ = false;       // has taken up a state and not compared it yet
+
+    MOTET_FIELDS(synchronised_, core_)
 };
 
 }  // namespace motet::quorum

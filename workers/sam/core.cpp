@@ -109,7 +109,6 @@ void Core::watch(App& app, Instant now, Output& out) {
         out.note(app.name + ": supervisor " + std::to_string(pid_of(app.parent_pid)) + " has not been heard of for " + std::to_string((now - app.heard).ms()) +
                  " ms" + (app.standby != 0 ? "; its standby ends it and takes over" : " and has no standby. SIGKILL or SIGCONT it by hand."));
     }
-    if (app.standby != 0) out.event(app.standby, wire::Event::take_over, {});
 }
 
 void Core::end(AppId id, Supervision how) {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "libs/base/bytes.h"
+#include "libs/base/fields.h"
 #include "libs/base/pools.h"
 #include "libs/base/result.h"
 #include "libs/base/time.h"
@@ -53,6 +54,7 @@ const char* name_of(Supervision supervision);
 struct Counters {
     std::uint64_t enrolled = 0, restarts = 0, delayed = 0, given_up = 0, takeovers = 0, hung_parents = 0, lost = 0, orders = 0;
     std::array<std::uint64_t, wire::kCauses> failures{};
+    MOTET_FIELDS(enrolled, restarts, delayed, given_up, takeovers, hung_parents, lost, orders, failures)
 };
 
 class Core {
@@ -86,9 +88,6 @@ public:
     const Counters& counters() const { return counters_; }
     std::size_t size() const { return apps_.size(); }
 
-    void snapshot(Bytes& out) const;
-    Status restore(ByteView state);
-
 private:
     using Key = std::array<std::uint8_t, wire::kKeySize>;
     struct App {
@@ -96,7 +95,7 @@ private:
         Key key{};
         std::string name;
         std::uint32_t uid = 0;
-        std::uint32_t interval_ms = 0, policy = 0, beat_ms = 0, takeovers = 0, instances_seen = 0;
+        std::uint32_t interval_ms = 0, policy = 0, beat_ms = 0, takeovers = 0;
         std::int32_t warn_signal = 0;
         std::uint64_t registered_ns = 0;
         wire::Change now;
@@ -115,12 +114,17 @@ private:
         Instant level_at{};
         Bytes data;
         std::uint64_t data_total = 0;
+        MOTET_FIELDS(id, key, name, uid, interval_ms, policy, beat_ms, takeovers, warn_signal, registered_ns, now, last_cause, supervision,
+                     parent, standby, parent_pid, standby_pid, silent_ms, heard, heard_now, spared, deadline, asked, level, level_at, data,
+                     data_total)
+        bool is_valid() const;
     };
     struct Client {
         std::int32_t pid = 0;
         std::uint32_t uid = 0;
         AppId app = 0;
         bool standby = false;
+        MOTET_FIELDS(pid, uid, app, standby)
     };
 
     void on_enrol(ConnId conn, Client& client, ByteView payload, Output& out);
@@ -143,8 +147,6 @@ private:
     const App* find_target(std::uint64_t target) const;
     Duration limit(const App& app) const;
     status::Sam::Application shown(const App& app) const;
-    static void write_app(const App& app, Bytes& out);
-    static bool read_app(Reader& in, App& app);
 
     Budget budget_;
     std::map<AppId, App> apps_;
@@ -156,6 +158,11 @@ private:
     AppId next_ = 0;
     Instant now_{};
     Counters counters_;
+
+    // What a successor gets: core_snapshot.cpp
+    MOTET_FIELDS(apps_, clients_, touched_, ended_, next_, now_, counters_)
+    bool is_valid() const;
+    bool on_loaded();
 };
 
 }  // namespace motet::sam

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "libs/base/archive.h"
 #include "libs/base/log.h"
 #include "libs/config/keys.h"
 #include "libs/loop/loop.h"
@@ -87,31 +88,23 @@ void SamEngine::on_told(control::Message& message) {
     if (config) configure(*config);
 }
 
-// u8 resource, u8 whether there is a value, f64, u64 time; one record for each resource that was due.
 Bytes SamEngine::look_outside(Instant now) {
-    Bytes news;
-    Writer out(news);
+    std::vector<Sample> samples;
     for (const Resource resource : kAll) {
         if (!monitors_.due(resource, now)) continue;
         const auto value = resource == Resource::memory_used ? memory_used_of(read_file(files_.meminfo)) : load_15min_of(read_file(files_.loadavg));
-        out.u8(static_cast<std::uint8_t>(resource));
-        out.u8(value.has_value());
-        out.u64(std::bit_cast<std::uint64_t>(value.value_or(0.0)));
-        out.u64(static_cast<std::uint64_t>(now.ns));
+        samples.push_back({resource, value, now});
     }
-    return news;
+    return samples.empty() ? Bytes() : saved(samples);
 }
 
 void SamEngine::on_outside(ByteView news) {
-    for (Reader in(news); in.remaining() != 0;) {
-        const auto resource = static_cast<Resource>(in.u8());
-        const bool known = in.u8() != 0;
-        const double value = std::bit_cast<double>(in.u64());
-        const Instant at{static_cast<std::int64_t>(in.u64())};
-        if (!in.ok() || static_cast<std::size_t>(resource) >= kResources) return;
-        const MonitorState before = monitors_.state(resource);
-        monitors_.sample(resource, known ? std::optional<double>(value) : std::nullopt, at);
-        tell_state(resource, before);
+    std::vector<Sample> samples;
+    if (!load(news, samples)) return;
+    for (const Sample& sample : samples) {
+        const MonitorState before = monitors_.state(sample.resource);
+        monitors_.sample(sample.resource, sample.value, sample.at);
+        tell_state(sample.resource, before);
     }
 }
 
@@ -176,8 +169,13 @@ void SamEngine::on_request(worker::ConnId conn, std::uint16_t type, std::uint64_
 }
 
 bool SamEngine::snapshot(Bytes& out) const {
-    core_.snapshot(out);
+    save(core_, out);
     return true;
+}
+
+Status SamEngine::restore(ByteView state) {
+    if (!load(state, core_)) return error("the sam worker's snapshot is damaged");
+    return Done{};
 }
 
 bool SamEngine::is_pure_request(worker::ConnId conn, std::uint16_t type) const {

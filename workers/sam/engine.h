@@ -12,6 +12,14 @@ struct Files {
     int meminfo = -1, loadavg = -1;   // -1: could not be opened; its resource is then not measured
 };
 
+// The journal holds a list of these for each look at the machine.
+struct Sample {
+    Resource resource = Resource::memory_used;
+    std::optional<double> value;
+    Instant at;
+    MOTET_FIELDS(resource, value, at)
+};
+
 class SamEngine final : public worker::Engine, private Output {
 public:
     SamEngine(const worker::Settings& settings, worker::Host& host, const Files& files);
@@ -38,7 +46,7 @@ public:
     void on_outside(ByteView news) override;
 
     bool snapshot(Bytes& out) const override;
-    Status restore(ByteView state) override { return core_.restore(state); }
+    Status restore(ByteView state) override;
     bool is_pure_request(worker::ConnId conn, std::uint16_t type) const override;
 
 private:

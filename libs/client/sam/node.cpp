@@ -111,7 +111,6 @@ Node::Heard Node::listen(Instant now) {
             switch (static_cast<wire::Event>(record.type)) {
             case wire::Event::restart: heard.restart = true; break;
             case wire::Event::fail: heard.fail = true; break;
-            case wire::Event::take_over: break;   // may be old by now: a standby goes by what it sees itself
             case wire::Event::recover: heard.recover = read(record, heard.how); break;
             case wire::Event::enrolled:
                 pause_ = kPauseMin;

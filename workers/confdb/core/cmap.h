@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/base/pools.h"
 #include "libs/wire/client_confdb.h"
 #include "workers/confdb/core/gate.h"
@@ -54,22 +55,20 @@ public:
     void on_object_created(const Object&) override {}
     void on_object_deleted(const Object&, bool) override {}
 
-    // Connections and their tracks, for a successor; restore() is called on an empty one.
-    void save(Writer& out) const;
-    bool restore(Reader& in);
-
 private:
     struct Track {
         ConnId conn = 0;
         std::uint64_t id = 0;
         std::uint32_t events = 0;
         std::string key;   // or prefix
+        MOTET_FIELDS(conn, id, events, key)
     };
     using Tracks = std::list<Track>;   // in the order of telling
     using TrackMap = std::map<std::string, Tracks, std::less<>>;   // by key or prefix
     struct Connection {
         bool open = false, statistics = false, closing = false;
         std::map<std::uint64_t, Tracks::iterator> tracks;
+        MOTET_FIELDS(open, statistics, closing)
     };
 
     void on_open(ConnId id, Connection& conn, std::uint64_t request, ByteView payload);
@@ -99,6 +98,9 @@ private:
     std::optional<ValueMap> polled_;   // statistics as at the last poll; none: nobody tracked them then
     Bytes batch_;
     bool malformed_ = false;   // the request being handled does not decode
+
+    MOTET_FIELDS(connections_, exact_, exact_statistics_, prefixes_, prefixes_statistics_)
+    bool on_loaded();
 };
 
 // The value as cmap shows it: a text ends at its first NUL, which is counted.

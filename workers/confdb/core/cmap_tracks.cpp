@@ -188,42 +188,21 @@ void Cmap::poll_statistics(const ValueMap& now) {
     polled_ = now;
 }
 
-// Oldest track first, so that restoring in this order gives the lists their order again; tracks of different connections on
-// one key are put in the order of their connections.
-void Cmap::save(Writer& out) const {
-    out.u32(static_cast<std::uint32_t>(connections_.size()));
-    for (const auto& [id, conn] : connections_) {
-        out.u64(id);
-        out.u8(static_cast<std::uint8_t>((conn.open ? 1 : 0) | (conn.statistics ? 2 : 0) | (conn.closing ? 4 : 0)));
-        out.u32(static_cast<std::uint32_t>(conn.tracks.size()));
-        for (const auto& [number, track] : conn.tracks) {
-            out.u64(number);
-            out.u32(track->events);
-            out.u32(static_cast<std::uint32_t>(track->key.size()));
-            out.bytes(as_bytes(track->key));
-        }
-    }
-}
-
-bool Cmap::restore(Reader& in) {
-    const std::uint32_t connections = in.u32();
-    for (std::uint32_t i = 0; i < connections && in.ok(); ++i) {
-        const ConnId id = in.u64();
-        const std::uint8_t flags = in.u8();
-        Connection& conn = connections_[id];
-        conn.open = (flags & 1) != 0;
-        conn.statistics = (flags & 2) != 0;
-        conn.closing = (flags & 4) != 0;
-        const std::uint32_t tracks = in.u32();
-        for (std::uint32_t t = 0; t < tracks && in.ok(); ++t) {
-            Track track;
-            track.id = in.u64();
-            track.events = in.u32();
-            track.key = as_text(in.bytes(in.u32()));
-            if (!in.ok() || conn.tracks.contains(track.id) || !insert(id, conn, std::move(track))) return false;
-        }
-    }
-    return in.ok();
+// Each connection finds its tracks again.
+bool Cmap::on_loaded() {
+    for (TrackMap* all : {&exact_, &exact_statistics_, &prefixes_, &prefixes_statistics_})
+        for (auto& [key, list] : *all)
+            for (auto track = list.begin(); track != list.end(); ++track) {
+                const auto found = connections_.find(track->conn);
+                if (found == connections_.end()) return false;
+                Connection& conn = found->second;
+                if (track->key != key || &tracks_of(conn, *track) != all || !conn.tracks.emplace(track->id, track).second ||
+                    conn.tracks.size() > kTracksPerConnection)
+                    return false;
+                ++tracks_;
+                statistics_tracks_ += conn.statistics;
+            }
+    return tracks_ <= kTracksMax;
 }
 
 }  // namespace motet::confdb

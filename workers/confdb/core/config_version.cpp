@@ -39,19 +39,4 @@ bool ConfigVersion::on_activate() {
     return mine_ != 0 && highest_ != mine_;
 }
 
-void ConfigVersion::save(Writer& out) const {
-    out.u64(mine_);
-    out.u64(highest_);
-    out.u64(continuing_);
-    out.u8(checked_);
-}
-
-bool ConfigVersion::restore(Reader& in) {
-    mine_ = in.u64();
-    highest_ = in.u64();
-    continuing_ = in.u64();
-    checked_ = in.u8() != 0;
-    return in.ok();
-}
-
 }  // namespace motet::confdb

@@ -7,6 +7,7 @@
 #include <span>
 
 #include "libs/base/bytes.h"
+#include "libs/base/fields.h"
 #include "libs/base/ids.h"
 
 namespace motet::confdb {
@@ -31,14 +32,13 @@ public:
     std::uint64_t mine() const { return mine_; }
     std::uint64_t dropped() const { return dropped_; }
 
-    void save(Writer& out) const;
-    bool restore(Reader& in);
-
 private:
     const NodeId self_;
     std::uint64_t mine_ = 0, highest_ = 0, dropped_ = 0, continuing_ = 0;
     bool checked_ = false;
     std::map<NodeId, std::uint64_t> told_;   // not saved: a successor may say it again
+
+    MOTET_FIELDS(mine_, highest_, continuing_, checked_)
 };
 
 }  // namespace motet::confdb

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/base/pools.h"
 #include "libs/wire/client_objects.h"
 #include "workers/confdb/core/gate.h"
@@ -34,18 +35,17 @@ public:
     void on_object_created(const Object& object) override;
     void on_object_deleted(const Object& object, bool top) override;
 
-    void save(Writer& out) const;
-    bool restore(Reader& in);
-
 private:
     struct Track {
         ConnId conn = 0;
         ObjectId object = 0;
         bool recursive = false;
+        MOTET_FIELDS(conn, object, recursive)
     };
     struct Connection {
         bool open = false, closing = false;
         std::size_t tracks = 0;
+        MOTET_FIELDS(open, closing)
     };
     using Pieces = std::vector<ByteView>;
 
@@ -73,6 +73,9 @@ private:
     std::size_t track_count_ = 0;
     Bytes batch_;
     bool malformed_ = false;
+
+    MOTET_FIELDS(connections_, tracks_)
+    bool on_loaded();
 };
 
 }  // namespace motet::confdb

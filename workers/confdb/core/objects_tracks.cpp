@@ -93,40 +93,15 @@ void Objects::on_reload(Reload state) {
     for (const Track& track : found->second) out_.event(track.conn, static_cast<std::uint16_t>(Event::reload), pieces);
 }
 
-void Objects::save(Writer& out) const {
-    out.u32(static_cast<std::uint32_t>(connections_.size()));
-    for (const auto& [id, conn] : connections_) {
-        out.u64(id);
-        out.u8(static_cast<std::uint8_t>((conn.open ? 1 : 0) | (conn.closing ? 2 : 0)));
-    }
-    out.u32(static_cast<std::uint32_t>(track_count_));
-    for (const auto& [object, tracks] : tracks_)
-        for (const Track& track : tracks) {
-            out.u64(track.conn);
-            out.u64(object);
-            out.u8(track.recursive);
+bool Objects::on_loaded() {
+    for (const auto& [object, list] : tracks_)
+        for (const Track& track : list) {
+            const auto conn = connections_.find(track.conn);
+            if (conn == connections_.end() || track.object != object) return false;
+            ++conn->second.tracks;
+            ++track_count_;
         }
-}
-
-bool Objects::restore(Reader& in) {
-    const std::uint32_t connections = in.u32();
-    for (std::uint32_t i = 0; i < connections && in.ok(); ++i) {
-        const ConnId id = in.u64();
-        const std::uint8_t flags = in.u8();
-        connections_[id] = {(flags & 1) != 0, (flags & 2) != 0, 0};
-    }
-    const std::uint32_t tracks = in.u32();
-    for (std::uint32_t i = 0; i < tracks && in.ok(); ++i) {
-        const ConnId id = in.u64();
-        const ObjectId object = in.u64();
-        const bool recursive = in.u8() != 0;
-        const auto conn = connections_.find(id);
-        if (!in.ok() || conn == connections_.end()) return false;
-        tracks_[object].push_back({id, object, recursive});
-        ++conn->second.tracks;
-        ++track_count_;
-    }
-    return in.ok();
+    return true;
 }
 
 }  // namespace motet::confdb

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "libs/base/bytes.h"
+#include "libs/base/fields.h"
 #include "libs/base/pools.h"
 #include "workers/confdb/core/ordered.h"
 #include "workers/confdb/core/value.h"
@@ -138,10 +139,31 @@ public:
     std::size_t cost() const { return bytes_ + (objects() + keys()) * pools::kEntryCost; }
     std::size_t cost(std::string_view prefix) const;
 
-    // Everything but the listener, for a successor. restore() replaces everything, tells nobody, and refuses what save()
-    // did not write (false; the store is then empty).
-    Bytes save() const;
-    bool restore(ByteView saved);
+    // The store for a successor, as libs/base/archive.h carries it. The texts are views, so that values are copied only once.
+    struct SavedKey {
+        std::string_view name;
+        Type type = Type::none;
+        std::uint64_t version = 0;
+        std::string_view value;
+        MOTET_FIELDS(name, type, version, value)
+    };
+    struct SavedObject {
+        ObjectId id = 0, parent = 0;
+        bool implied = false;
+        std::string_view name;
+        std::optional<std::string_view> prefix;
+        std::vector<SavedKey> keys;
+        MOTET_FIELDS(id, parent, implied, name, prefix, keys)
+    };
+    struct Saved {
+        std::uint64_t next_id = 0, version = 0;
+        std::vector<SavedKey> root_keys;
+        std::vector<SavedObject> objects;   // each behind its parent, and siblings in their order
+        MOTET_FIELDS(next_id, version, root_keys, objects)
+    };
+    Saved saved_form() const;
+    // Replaces everything and tells nobody. False: no store can have been saved so, and this one is now empty.
+    bool load_form(const Saved& form);
 
 private:
     Object* find_object(ObjectId id) const;
@@ -159,8 +181,9 @@ private:
     void prune(Object* object);
     std::optional<std::string> free_prefix(const Object& parent, std::string_view name) const;
     Key& insert_key(Object& object, std::string_view name, std::string flat, Value value);
-    void save(const Object& object, Bytes& out) const;
-    bool restore(Object& object, Reader& in);
+    static void list_children(const Object& parent, std::vector<SavedObject>& out);
+    bool add_saved(Object& object, const std::vector<SavedKey>& keys);
+    bool add_saved(const SavedObject& object);
     void clear();
 
     Listener& listener_;

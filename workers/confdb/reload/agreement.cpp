@@ -45,19 +45,17 @@ Agreement::Outcome Agreement::outcome(NodeId asker, const std::vector<NodeId>& l
             return Refused{"node " + std::to_string(node) +
                            " is a member of the ring and not in the new nodelist; stop that node first"};
 
-    if (saying(wire::cfg::kLosesLink, true).empty()) return Agreed{has_new_key()};
-    if (const std::set<NodeId> older = saying(wire::cfg::kTriesLinks, false); !older.empty())
-        return Agreed{has_new_key(), "node " + list_of(older) + " runs a membership process of an earlier release"};
-    if (const std::set<NodeId> sure = saying(wire::cfg::kSkipsTrial, true); !sure.empty())
+    if (saying(wire::cfg::kLosesLink).empty()) return Agreed{has_new_key()};
+    if (const std::set<NodeId> sure = saying(wire::cfg::kSkipsTrial); !sure.empty())
         return Agreed{has_new_key(), "an option of motetctl on node " + list_of(sure) + " has allowed that"};
     return NeedsTrial{};
 }
 
 // Of votes that all accept.
-std::set<NodeId> Agreement::saying(std::uint8_t trial, bool set) const {
+std::set<NodeId> Agreement::saying(std::uint8_t trial) const {
     std::set<NodeId> nodes;
     for (const auto& [node, vote] : votes_)
-        if (((std::get<Accepts>(vote).trial & trial) != 0) == set) nodes.insert(node);
+        if ((std::get<Accepts>(vote).trial & trial) != 0) nodes.insert(node);
     return nodes;
 }
 
@@ -76,8 +74,10 @@ void Agreement::on_passed(NodeId from) {
     if (passed_ && members_.contains(from)) passed_->insert(from);
 }
 
-void Agreement::restore_trial_of(NodeId node, std::uint8_t trial) {
-    if (auto* accepts = votes_.contains(node) ? std::get_if<Accepts>(&votes_.at(node)) : nullptr) accepts->trial = trial;
+bool Agreement::is_valid() const {
+    const auto of_a_member = [this](const auto& vote) { return members_.contains(vote.first); };
+    return members_.size() <= kNodesMax && std::ranges::all_of(votes_, of_a_member) &&
+           (!passed_ || (all_accept() && std::ranges::includes(members_, *passed_)));
 }
 
 // Of votes that all accept.

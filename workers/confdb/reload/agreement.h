@@ -26,6 +26,7 @@ public:
     };
     using Outcome = std::variant<Agreed, NeedsTrial, Withdrawn, Disagreed, Refused>;
 
+    Agreement() = default;
     explicit Agreement(std::set<NodeId> members) : members_(std::move(members)) {}
 
     bool awaits(NodeId node) const { return members_.contains(node) && !votes_.contains(node); }
@@ -49,12 +50,10 @@ public:
     std::uint8_t same_links() const { return same_links_; }
     // Those who have passed the trial; none before it has begun.
     const std::optional<std::set<NodeId>>& passed() const { return passed_; }
-    // For a successor, whose predecessor has saved the votes without this.
-    void restore_trial_of(NodeId node, std::uint8_t trial);
-    bool all_accept() const;
 
 private:
-    std::set<NodeId> saying(std::uint8_t trial, bool set) const;
+    bool all_accept() const;
+    std::set<NodeId> saying(std::uint8_t trial) const;
     std::string difference_of_files() const;
     std::string difference_of_keys() const;
 
@@ -62,6 +61,9 @@ private:
     std::map<NodeId, Vote> votes_;
     std::uint8_t same_links_ = 0xff;
     std::optional<std::set<NodeId>> passed_;
+
+    MOTET_FIELDS(members_, votes_, same_links_, passed_)
+    bool is_valid() const;
 };
 
 // "1, 2"

@@ -93,9 +93,7 @@ void Reload::on_prepared(std::uint64_t ticket, const Prepared& prepared, Output&
     }
     if (std::string why = objection_to_links(); !why.empty())
         return vote(q.asker, q.number, Refuses{std::move(why)}, 0, out);
-    // A successor of an older worker does not know the links of the votes so far.
-    vote(q.asker, q.number, vote_for(q.own, tries_links_, skips_trial()), q.own.same_links & q.agreement->same_links(),
-         out);
+    vote(q.asker, q.number, vote_for(q.own, skips_trial()), q.own.same_links & q.agreement->same_links(), out);
 }
 
 void Reload::vote(NodeId asker, std::uint64_t number, const Vote& own, std::uint8_t same_links, Output& out) const {

@@ -42,9 +42,7 @@ public:
 
     void on_prepared(std::uint64_t ticket, const Prepared& prepared, Output& out);
     void on_applied(std::uint64_t ticket, bool good, std::string_view why, Output& out);
-    // Any verdict shows that the membership process can try links.
     void on_verdict(std::uint64_t ticket, std::string_view failure, Output& out);
-    bool tries_links() const { return tries_links_; }
     // The daemon is carrying a decision out.
     bool awaits_configuration() const;
 
@@ -55,21 +53,14 @@ public:
     struct CutOff {
         std::string file;  // as in Prepared
         std::string why;   // empty: there is none
+        MOTET_FIELDS(file, why)
     };
     const CutOff& cut_off() const { return cut_off_; }
     // Why the last reload has changed links without a trial; empty if it has not.
     const std::string& untried() const { return untried_; }
 
-    // For a successor of this process, in saved.cpp. The rest is what the snapshots of older releases lack.
-    void save(Writer& out) const;
-    bool restore(Reader& in);
-    void save_rest(Writer& out) const;
-    bool restore_rest(Reader& in);
-    void save_trial(Writer& out) const;
-    bool restore_trial(Reader& in);
-
 private:
-    enum class Stage : std::uint8_t { preparing, applying, switching };  // these numbers are sent and saved
+    enum class Stage : std::uint8_t { preparing, applying, switching };  // these numbers are sent
     // It has an agreement until it is decided, and a rollout from then on. It has both while nodes that have joined in the
     // middle of a change of the key are asked. One that is for this node alone has no agreement.
     struct Question {
@@ -82,6 +73,7 @@ private:
         std::optional<Agreement> agreement;
         std::optional<Rollout> rollout;
         bool holds_commit = false;  // it is decided, and the daemon is not told yet
+        MOTET_FIELDS(asker, number, of_all, ticket, own, agreement, rollout, holds_commit)
 
         Stage stage() const;
         Duration time_limit() const;  // of what it waits for
@@ -96,11 +88,13 @@ private:
         std::uint64_t request;
         bool served = false;  // a question has been opened since it came
         bool skips_trial = false;
+        MOTET_FIELDS(conn, request, served, skips_trial)
     };
     struct Check {
         ConnId conn = 0;
         std::uint64_t request = 0, ticket = 0;
         std::optional<std::string> file;
+        MOTET_FIELDS(conn, request, ticket, file)
     };
 
     // Asking, and answering callers: reload.cpp.
@@ -164,11 +158,14 @@ private:
     bool clock_starts_ = false;  // at the next look at it
     bool cancelled_ = false;     // we have asked for the end of the present stage
     Instant due_ = kNever;
-    bool tries_links_ = false;
     std::set<NodeId> asked_among_;  // the members at the time of the requests that are open
     std::optional<Check> check_;
     CutOff cut_off_;
     std::string untried_;
+
+    MOTET_FIELDS(number_, tickets_, members_, all_motet_, complete_, asked_, wanted_, again_, question_, callers_, retry_,
+                 clock_starts_, cancelled_, due_, asked_among_, check_, cut_off_, untried_)
+    bool is_valid() const { return std::max(members_.size(), asked_among_.size()) <= kNodesMax; }
 };
 
 }  // namespace motet::cfg

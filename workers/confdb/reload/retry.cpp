@@ -11,8 +11,6 @@ std::string fingerprint(const Prepared& file) { return file.text + std::to_strin
 
 }  // namespace
 
-Retry::Retry(State state) : state_(std::move(state)) { MOTET_ASSERT(state_.is_valid()); }
-
 void Retry::on_request(bool first) {
     if (first) state_.repeats = 0;
     state_.tries = 0;

@@ -24,16 +24,14 @@ public:
         std::set<NodeId> members;  // and the ring then
         std::string told;          // the disagreement that was told last
 
-        bool is_valid() const { return repeats <= kRepeatsMax; }
+        MOTET_FIELDS(tries, repeats, file, members, told)
+        bool is_valid() const { return repeats <= kRepeatsMax && members.size() <= kNodesMax; }
     };
     struct AfterDisagreement {
         bool answers_callers = false;
         bool goes_on_alone = false;  // from now on, without callers
         bool gives_up = false;       // after kRepeatsMax
     };
-
-    Retry() = default;
-    explicit Retry(State state);
 
     // `first`: no other caller waits. A later one does not begin the count anew, or it could keep the first waiting for
     // ever.
@@ -49,7 +47,6 @@ public:
     // False if this disagreement was the last that was told.
     bool tells(const std::string& why) { return std::exchange(state_.told, why) != why; }
 
-    const State& state() const { return state_; }
     bool has_tries() const { return state_.tries < kTriesMax; }
     bool is_pending() const { return state_.repeats > 0; }
     bool goes_on_alone() const { return state_.repeats > kRepeatsAwaited; }
@@ -61,6 +58,7 @@ private:
     bool has_first_members(const std::set<NodeId>& ring) const;
 
     State state_;
+    MOTET_FIELDS(state_)
 };
 
 }  // namespace motet::cfg

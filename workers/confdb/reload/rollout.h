@@ -3,11 +3,13 @@
 //
 // A decision is never taken back: a node's daemon may be carrying it out, and one that starts again knows no other key.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <span>
 #include <string>
 
+#include "libs/base/fields.h"
 #include "libs/base/ids.h"
 
 namespace motet::cfg {
@@ -24,9 +26,14 @@ public:
         bool applied_here = false;
         std::string failure;  // of the first node that has not carried it out
 
-        bool is_valid() const { return phase == Phase::applying || new_key; }
+        MOTET_FIELDS(new_key, phase, members, deciders, reported, applied_here, failure)
+        bool is_valid() const {
+            return (phase == Phase::applying || new_key) &&
+                   std::max({members.size(), deciders.size(), reported.size()}) <= kNodesMax;
+        }
     };
 
+    Rollout() = default;
     explicit Rollout(State state);
     static Rollout decided(const std::set<NodeId>& members, bool new_key);
 
@@ -56,6 +63,7 @@ public:
 
 private:
     State state_;
+    MOTET_FIELDS(state_)
 };
 
 }  // namespace motet::cfg

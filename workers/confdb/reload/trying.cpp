@@ -31,7 +31,6 @@ void reply(ConnId conn, std::uint64_t request, Code code, std::string_view why, 
 
 void Reload::check_links(ConnId conn, std::uint64_t request, std::string_view links, std::optional<std::string> file,
                          Output& out) {
-    if (!tries_links_) return reply(conn, request, Code::not_supported, {}, out);
     if (question_ || check_) return reply(conn, request, Code::busy, {}, out);
     check_ = Check{conn, request, ++tickets_, std::move(file)};
     try_links(check_->ticket, kOfClients, links, out);
@@ -51,7 +50,6 @@ void Reload::begin_trial(Output& out) {
 }
 
 void Reload::on_verdict(std::uint64_t ticket, std::string_view failure, Output& out) {
-    tries_links_ = true;
     if (check_ && check_->ticket == ticket) {
         if (check_->file) cut_off_ = {*check_->file, std::string(failure)};
         return end_check(failure.empty() ? Code::ok : Code::failed_operation, failure, out);

@@ -3,16 +3,15 @@
 namespace motet::cfg {
 namespace {
 
-// A vote has no field for "busy": released nodes tell it by these very words.
+// A vote has no field for "busy": nodes tell it by these very words.
 constexpr std::string_view kBusy = "another reload is under way there; reload again when that reload has ended";
-constexpr std::string_view kBusyUpTo04 = "another reload is under way there; repeat it when that has ended";
 
 }  // namespace
 
-Vote vote_for(const Prepared& file, bool tries_links, bool skips_trial) {
+Vote vote_for(const Prepared& file, bool skips_trial) {
     using namespace wire::cfg;
-    const auto trial = static_cast<std::uint8_t>((tries_links ? kTriesLinks : 0) | (file.loses_link ? kLosesLink : 0) |
-                                                 (skips_trial ? kSkipsTrial : 0));
+    const auto trial =
+        static_cast<std::uint8_t>(kTriesLinks | (file.loses_link ? kLosesLink : 0) | (skips_trial ? kSkipsTrial : 0));
     return vote_in(
         {.good = file.good, .rekeyed = file.rekeyed, .key_check = file.key_check, .trial = trial, .text = file.text});
 }
@@ -20,7 +19,7 @@ Vote vote_for(const Prepared& file, bool tries_links, bool skips_trial) {
 Vote vote_in(const wire::cfg::ReloadMessage& message) {
     if (message.good) return Accepts{std::string(message.text), message.rekeyed, message.key_check, message.trial};
     if (message.text.empty()) return Withdraws{};
-    if (message.text == kBusy || message.text == kBusyUpTo04) return Busy{};
+    if (message.text == kBusy) return Busy{};
     return Refuses{std::string(message.text)};
 }
 

@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "libs/base/fields.h"
 #include "libs/wire/cfg_reload.h"
 
 namespace motet::cfg {
@@ -21,6 +22,9 @@ struct Prepared {
     bool loses_link = false;      // as in config::LinkTable
     std::string links = {};       // that table, encoded
     std::string file = {};        // its digest; empty: it is the file in force
+
+    MOTET_FIELDS(good, rekeyed, moved, key_check, same_links, text, nodes, loses_link, links, file)
+    bool is_valid() const { return nodes.size() <= kNodesMax; }
 };
 
 struct Accepts {
@@ -28,15 +32,17 @@ struct Accepts {
     bool new_key = false;
     std::uint32_t key_check = 0;
     std::uint8_t trial = 0;  // as in the message
+    MOTET_FIELDS(settings, new_key, key_check, trial)
 };
 struct Refuses {
     std::string why;
+    MOTET_FIELDS(why)
 };
 struct Busy {};       // with another reload
 struct Withdraws {};  // the asker has nothing to ask any more
 using Vote = std::variant<Accepts, Refuses, Busy, Withdraws>;
 
-Vote vote_for(const Prepared& file, bool tries_links, bool skips_trial);
+Vote vote_for(const Prepared& file, bool skips_trial);
 Vote vote_in(const wire::cfg::ReloadMessage& message);
 // Without the question and the links. Its text points into the vote.
 wire::cfg::ReloadMessage message_of(const Vote& vote);

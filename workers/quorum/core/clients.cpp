@@ -116,8 +116,7 @@ void Core::on_lease_request(ConnId conn, std::uint64_t request, Instant since, I
     Instant until = quorate() && look_ != Look::extended ? std::min({rule().provider == Provider::none ? kNever : quorate_until(), own_lease_ends(), now + timeout_}) : now;
     if (votes_.device_lags()) until = std::min(until, device_current + rule().device_sync_timeout);
     const client::Reply ok{kOk};
-    const client::LeaseReply lease{settled_ring_.seq, quorate(), comparison_.has_member_without_rule(), ms(now - since),
-                                   ms(until - now)};
+    const client::LeaseReply lease{settled_ring_.seq, quorate(), 0, ms(now - since), ms(until - now)};
     const ByteView pieces[] = {bytes_of(ok), bytes_of(lease)};
     out.reply(conn, request, pieces);
 }

@@ -8,6 +8,19 @@ namespace motet::quorum {
 
 namespace client = wire::quorum_client;
 
+namespace {
+
+// What a count goes by. Of the list of nodes that is only the votes of this node.
+Rule as_counted(NodeId self, Rule rule) {
+    if (const Rule::Node* const listed = rule.find(self)) rule.unlisted_votes = listed->votes;
+    if (!rule.has_device()) rule.device_votes = 0;
+    rule.nodes.clear();
+    rule.needed = rule.tie_breaker = 0;
+    return rule;
+}
+
+}  // namespace
+
 template <class Call>
 auto Core::with(Output& out, Call call) {
     struct Lend {
@@ -19,6 +32,13 @@ auto Core::with(Output& out, Call call) {
 }
 
 Core::Core(NodeId self, const OwnFile& file) : timeout_(file.timeout), votes_(self, file.rule), comparison_(self, file) {}
+
+bool Core::is_valid() const {
+    return comparison_.self() == self() && clients_.size() <= kClientsMax && !clients_.contains(0) &&
+           std::max({members_.size(), settled_.size(), joined_.size(), left_.size(), decided_.members.size()}) <= kNodesMax &&
+           decided_.states.size() <= 2 * (kVotersMax + 1) && is_plausible(timeout_) && is_plausible(late_since_) &&
+           is_plausible(held_until_);
+}
 
 Threshold Core::votes_needed() const {
     if (!rule().has_votes() || !votes_.quorate()) return {};
@@ -144,20 +164,13 @@ void Core::on_leases(const wire::LeaseTable& table, Output& out) {
 void Core::on_config(const OwnFile& file, bool reload, Output& out) {
     timeout_ = file.timeout;
     comparison_.set_file(file);
-    if (!reload) comparison_.on_taken_over();
     const Rule next = votes_.in_force(file.rule);
-    const bool anew = reload || saved_rule(self(), next) != saved_rule(self(), rule());
+    const bool anew = reload || as_counted(self(), next) != as_counted(self(), rule());
     with(out, [&] {
         if (anew) state_terms(false);
         votes_.reconfigure(next, anew, comparison_.differing(), *this);
         compare_again();
     });
-}
-
-void Core::on_predecessor(bool was_quorate, Output& out) {
-    if (was_quorate == quorate()) return;
-    noted_ = was_quorate ? Reason::none : Reason::no_ring;
-    with(out, [&] { decided(); });
 }
 
 void Core::on_stored(std::uint32_t expected_votes) { votes_.stored(expected_votes); }
@@ -192,7 +205,6 @@ void Core::nodes_changed() {
 }
 
 void Core::decided() {
-    if (out_ == nullptr) return;   // restore() repeats a count
     // During a synchronisation subscribers may not know the new ring yet: what is decided then is about the one before.
     decided_ = {settled_ring_, settled_, states()};
     if (leases_.epoch != 0 && quorate() && quorate_until() == Instant{}) lapsed_ = true;

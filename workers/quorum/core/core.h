@@ -58,8 +58,6 @@ public:
     Instant expires() const;
     // The configuration in force is this one. Unless it was reloaded, nothing happens if it was known.
     void on_config(const OwnFile& file, bool reload, Output& out);
-    // What the clients of a predecessor of another release have read last. Its inputs may give another decision here.
-    void on_predecessor(bool was_quorate, Output& out);
     void on_stored(std::uint32_t expected_votes);              // what an earlier life of this node asked to be kept
     void on_cancel_wait_for_all(Output& out);                  // an administrator's word
     void on_leave(Output& out);                                // the node stops in order
@@ -93,10 +91,6 @@ public:
     bool witness_answers() const { return has_witness_in(leases_.entries) || has_witness_in(leases_.pending); }
     std::uint64_t dropped() const { return dropped_; }
 
-    // What a successor of this process has to know. restore() on a fresh core; false: not ours, nothing was changed.
-    void save(Bytes& out) const;
-    bool restore(ByteView bytes);
-    static bool is_older(ByteView saved);
     static constexpr std::size_t kClientsMax = 65536;
 
 private:
@@ -106,16 +100,19 @@ private:
         bool device = false;   // it has registered or polled for the quorum device
         std::uint32_t model = 0;
         std::uint64_t context = 0;
+        MOTET_FIELDS(interface, open, tracking, device, model, context)
     };
     struct PendingRegistration {
         ConnId conn = 0;
         std::uint64_t request = 0;
+        MOTET_FIELDS(conn, request)
     };
 
     struct HeldPoll {
         ConnId conn = 0;
         std::uint64_t request = 0;
         wire::quorum_client::PollRequest poll;
+        MOTET_FIELDS(conn, request, poll)
     };
 
     // Effects of the votes.
@@ -168,8 +165,6 @@ private:
     // The service whose step ends with the count.
     bool decides(std::uint32_t service) const { return service == (rule().has_votes() ? kVotequorumService : kQuorumService); }
     std::vector<std::uint32_t> states() const;
-    void complete_older();
-    void count_by_list(const Rule& rule);
     template <class Tell>
     void each(wire::quorum_client::Interface interface, Tell tell);
 
@@ -190,6 +185,7 @@ private:
         RingId ring;
         std::vector<NodeId> members;
         std::vector<std::uint32_t> states;   // pairs of node and state, for votequorum
+        MOTET_FIELDS(ring, members, states)
     } decided_;
     wire::LeaseTable leases_;             // those that have not run out
     bool lapsed_ = false;                 // they have not sufficed at some moment: no quorum, whatever was counted, until the next ring
@@ -205,6 +201,12 @@ private:
     bool synchronised_ = false;           // once
     bool all_motet_ = true, warned_wide_ = false;
     std::uint64_t dropped_ = 0;
+
+    // What a successor of this process has to know.
+    MOTET_FIELDS(timeout_, votes_, comparison_, clients_, pending_, held_poll_, ring_, members_, settled_, joined_, left_, settled_ring_,
+                 decided_, leases_, lapsed_, stalled_, late_since_, held_until_, look_, noted_, vote_round_, in_step_, synchronised_,
+                 all_motet_, warned_wide_, dropped_)
+    bool is_valid() const;
 };
 
 }  // namespace motet::quorum

@@ -17,6 +17,7 @@ struct Local {
     bool overruled = false;  // the members do not satisfy a binding file
     // A file with last_man_standing is binding. Its holders may be quorate with few votes, so this node is as careful.
     bool beside_last_man = false;
+    MOTET_FIELDS(device_flags, witness_grants, overruled, beside_last_man)
 
     bool has(std::uint32_t device_flag) const { return (device_flags & device_flag) != 0; }
     bool device_casts() const { return has(wire::votequorum::kQdeviceCastVote); }
@@ -40,6 +41,10 @@ struct Count {
     bool excused = false;  // this node has no quorum, but need not wait for all
     // NotWaiting::inquorate lasts for the whole ring, because an arbiter may bring the missing vote later.
     bool inquorate_not_waiting = false;
+
+    MOTET_FIELDS(voters, members, reason, needed, floor, tracked, lowest, highest, preferred, may_tie, excused,
+                 inquorate_not_waiting)
+    bool is_valid() const { return members.size() <= kNodesMax; }
 
     bool quorate() const { return reason == Reason::none; }
     std::uint32_t expected() const { return voters.own().expected_votes; }

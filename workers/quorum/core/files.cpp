@@ -8,7 +8,7 @@
 namespace motet::quorum {
 namespace {
 
-// Marks the ring that a node without quorum names. Release 0.5 names its last one there, whether that was quorate or not.
+// Marks the ring that a node without quorum names as its last quorate one. Without the mark, such a node names none.
 constexpr std::uint64_t kRemembered = std::uint64_t{1} << 63;
 
 std::uint64_t quorate_ring_of(const Statement& said) {
@@ -125,15 +125,6 @@ std::optional<Statement> Comparison::state_news(bool due) {
     return statement();
 }
 
-// A synchronisation that is under way says it all anyway.
-void Comparison::say_again() {
-    if (!merging_) told_.file = {};
-}
-
-void Comparison::on_taken_over() {
-    if (std::exchange(rule_untold_, false)) say_again();
-}
-
 void Comparison::on_ring(std::span<const NodeId> continuing) {
     std::erase_if(peers_, [&](const auto& peer) { return std::ranges::count(continuing, peer.first) == 0; });
     for (auto& [node, peer] : peers_) peer.awaited = true;
@@ -141,13 +132,10 @@ void Comparison::on_ring(std::span<const NodeId> continuing) {
 }
 
 void Comparison::on_statement(NodeId from, const Statement& statement) {
-    if (from == own_.holder) rule_untold_ = statement.file.holder == 0;
     if (from == own_.holder || terms_.quorum.empty() || (peers_.size() >= kNodesMax && !peers_.contains(from))) return;
     // One that had to wait for the end of a synchronisation comes after the newer one that was part of it.
     if (peers_.contains(from) && statement.serial < peers_[from].said.serial) return;
     Peer& peer = peers_[from];
-    // A member that was upgraded within this ring has read only the beginning of what this node said, so it is said again.
-    if (!peer.awaited && !rule_untold_ && peer.said.file.holder == 0 && statement.file.holder != 0) say_again();
     peer.said = statement;
     // Within a ring the files differ for a moment in every reload, and that changes no count.
     const bool comparable = !statement.file.rule.nodes.empty() && !own_.rule.nodes.empty();
@@ -246,10 +234,6 @@ const FileRule* Comparison::held_by_nobody() const {
     return found == binding_.end() ? nullptr : &*found;
 }
 
-bool Comparison::has_member_without_rule() const {
-    return std::ranges::any_of(peers_, [](const auto& peer) { return peer.second.said.file.holder == 0; });
-}
-
 Sender Comparison::sender(NodeId node) const {
     const auto found = peers_.find(node);
     if (found == peers_.end()) return Sender::unknown;
@@ -271,72 +255,6 @@ std::vector<std::string> Comparison::troubles() const {
         if (!found.empty()) out.push_back("the settings differ: " + found + "; " + remedy(terms_, node, peer.said.terms));
     }
     return out;
-}
-
-void Comparison::save(Bytes& out) const {
-    Writer w(out);
-    write_file_rule(w, own_);
-    write_terms(w, terms_);
-    write_files(w, binding_);
-    w.u64(0);  // unused
-    write_statement(w, told_);
-    write_files(w, heard_ ? std::vector{*heard_} : std::vector<FileRule>{});
-    w.u8((merging_ ? 1 : 0) | (rule_untold_ ? 2 : 0));
-    w.u32(static_cast<std::uint32_t>(peers_.size()));
-    for (const auto& [node, peer] : peers_) {
-        w.u32(node);
-        w.u8(peer.differs ? 1 : 0);
-        w.u8(peer.awaited ? 1 : 0);
-        write_statement(w, peer.said);
-    }
-}
-
-bool Comparison::restore(Reader& in) {
-    const NodeId self = own_.holder;
-    std::vector<FileRule> heard;
-    if (!read_file_rule(in, own_) || own_.holder != self || !read_terms(in, terms_) || !read_files(in, binding_))
-        return false;
-    in.skip(sizeof(std::uint64_t));
-    if (!read_statement(in, told_) || !read_files(in, heard)) return false;
-    if (!heard.empty()) heard_ = heard.front();
-    const std::uint8_t flags = in.u8();
-    merging_ = (flags & 1) != 0;
-    rule_untold_ = (flags & 2) != 0;
-    const std::uint32_t peers = in.u32();
-    if (peers > kNodesMax) return false;
-    for (std::uint32_t i = 0; i < peers; ++i) {
-        Peer& peer = peers_[in.u32()];
-        peer.differs = in.u8() != 0;
-        peer.awaited = in.u8() != 0;
-        if (!read_statement(in, peer.said)) return false;
-    }
-    return in.ok();
-}
-
-// It does not hold the rule of a file that has overruled this node. One that no votes satisfy takes its place, until the
-// node meets a quorate ring or gets another file.
-bool Comparison::restore_ranked(Reader& in) {
-    Statement own;
-    if (!read_statement_head(in, own) || !read_statement_head(in, told_)) return false;
-    told_.file = own_;
-    rule_untold_ = true;
-    if (const NodeId winner = in.u32(); winner != 0) {
-        Terms terms;
-        if (!read_terms(in, terms)) return false;
-        bind({terms.version, winner, {.nodes = {{winner, 0}}, .needed = 1}});
-    }
-    const std::uint32_t newcomers = in.u32();
-    if (newcomers > kNodesMax) return false;
-    in.skip(newcomers * sizeof(NodeId));
-    const std::uint32_t peers = in.u32();
-    if (peers > kNodesMax) return false;
-    for (std::uint32_t i = 0; i < peers; ++i) {
-        Peer& peer = peers_[in.u32()];
-        peer.differs = in.u8() != 0;
-        peer.awaited = false;
-        if (!read_statement_head(in, peer.said)) return false;
-    }
-    return in.ok();
 }
 
 }  // namespace motet::quorum

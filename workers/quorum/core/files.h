@@ -54,9 +54,6 @@ public:
     // What it has to say in between; mostly nothing.
     std::optional<Statement> state_news(bool due);
 
-    // The inputs of a predecessor have been repeated. One of release 0.3 has told the members no rule, so that is news.
-    void on_taken_over();
-
     void on_ring(std::span<const NodeId> continuing);
     void on_statement(NodeId from, const Statement& statement);
     // Once for each ring, when all its members have spoken.
@@ -78,25 +75,20 @@ public:
     // The members with another rule: their votes are those that this node's file gives them.
     std::vector<NodeId> differing() const;
     Sender sender(NodeId node) const;
-    // Release 0.3 states its settings, but no file.
-    bool has_member_without_rule() const;
     const std::vector<FileRule>& binding() const { return binding_; }
     // A line for each member with other settings: the first key that differs, and the remedy.
     std::vector<std::string> troubles() const;
-
-    void save(Bytes& out) const;
-    bool restore(Reader& in);
-    bool restore_ranked(Reader& in);  // the form in the snapshot MQU5
+    NodeId self() const { return own_.holder; }
 
 private:
     struct Peer {
         Statement said;
         bool differs = false;
         bool awaited = true;  // it has not spoken in the present ring
+        MOTET_FIELDS(said, differs, awaited)
     };
 
     Statement statement();
-    void say_again();
     void bind(const FileRule& file);
 
     FileRule own_;
@@ -105,8 +97,10 @@ private:
     Statement told_;
     std::optional<FileRule> heard_;  // outside, and the members have not been told
     bool merging_ = false;           // from state_for_ring() to merge(), unless an administrator speaks in between
-    bool rule_untold_ = false;       // this node's last statement was made by release 0.3
     std::map<NodeId, Peer> peers_;   // members that have stated their terms
+
+    MOTET_FIELDS(own_, terms_, binding_, told_, heard_, merging_, peers_)
+    bool is_valid() const { return binding_.size() <= wire::kBindingFilesMax && peers_.size() <= kNodesMax; }
 };
 
 }  // namespace motet::quorum

@@ -32,6 +32,7 @@ enum class Standing : std::uint8_t {
 struct NotWaiting {
     bool quorate = false;    // Such a member is quorate: it has seen all nodes, or a member that had.
     bool inquorate = false;  // Such a member has no quorum yet and the same rule. It gets quorum here if the votes suffice.
+    MOTET_FIELDS(quorate, inquorate)
 };
 
 // What bears on the expected votes, and so on the votes that are needed. A number is 0 if nobody has named one.
@@ -45,6 +46,7 @@ struct Expectations {
     // Only the members are expected from now on: a node leaves under allow_downscale, or the window of last_man_standing
     // is over.
     bool shrink = false;
+    MOTET_FIELDS(by_hand, by_quorate, by_any, may_need_fewer, shrink)
 };
 
 // Voting::init() begins the tally of a ring, and decides there whether the quorum is kept and the tie is open.
@@ -58,6 +60,9 @@ struct Tally {
     Expectations expectations = {};
     // The last quorate ring that this node has named to the members. No count reads it: Voting keeps it for the next ring.
     std::uint64_t named_ring = 0;
+
+    MOTET_FIELDS(voters, members, occasion, standing, may_tie, not_waiting, expectations, named_ring)
+    bool is_valid() const { return members.size() <= kNodesMax; }
 
     // Each returns whether there is something new to count.
     bool hear(const Rule& rule, wire::votequorum::NodeInfo info, Sender sender);

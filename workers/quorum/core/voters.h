@@ -18,6 +18,7 @@ struct Voter {
     NodeState state = NodeState::none;
     std::uint32_t votes = 0, expected_votes = 0, flags = 0;  // flags as in wire::votequorum::NodeInfo
     friend bool operator==(const Voter&, const Voter&) = default;
+    MOTET_FIELDS(id, state, votes, expected_votes, flags)
     bool member() const { return state == NodeState::member; }
 };
 
@@ -25,6 +26,9 @@ struct Voters {
     NodeId self = 0;
     std::vector<Voter> all = {{self, NodeState::member}};
     std::uint32_t device_votes = 0;  // whether it casts them or not
+
+    MOTET_FIELDS(self, all, device_votes)
+    bool is_valid() const { return all.size() <= kVotersMax && find(self) != nullptr; }
 
     const Voter* find(NodeId id) const {
         const auto found = std::ranges::find(all, id, &Voter::id);

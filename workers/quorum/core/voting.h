@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "libs/base/bytes.h"
+#include "libs/base/plausible_time.h"
 #include "libs/wire/leases.h"
 #include "workers/quorum/core/count.h"
 
@@ -30,6 +31,8 @@ struct Timer {
     Duration wait;
     Instant due = kNever;
     bool pending = false;
+    MOTET_FIELDS(wait, due, pending)
+    bool is_valid() const { return is_plausible(wait); }
 
     void start(Duration time) { *this = {time, kNever, true}; }
     void stop() { *this = {}; }
@@ -118,10 +121,6 @@ public:
     bool waiting_for_all() const;
     std::uint32_t flags() const;  // Corosync's, of this node
 
-    // voting_snapshot.cpp. restore() refuses what no release can have written, and then changes nothing.
-    void save(Bytes& out) const;
-    bool restore(Reader& in);
-
 private:
     Tally next_event() const;
     template <class Say>
@@ -139,9 +138,6 @@ private:
     void end_wait_for_device(Effects& out);
     void send_registrations(Effects& out) const;
     void on_device_reg(NodeId from, const wire::votequorum::QdeviceReg& reg, Effects& out);
-    template <class Io, class Self>
-    static void fields(Io& io, Self& self);
-    bool restore_older(std::uint32_t format, Reader& in);
 
     Rule rule_;
     Local local_;
@@ -156,15 +152,19 @@ private:
     std::uint32_t life_ = wire::votequorum::kFirst;  // Corosync's flags for a node that is new, or leaves
     bool repeated_ = false;                          // in this ring
     Timer window_;                                   // of last_man_standing
-    struct {
+    struct Device {
         std::string name, registering;  // the latter is on its way around
         bool awaited = false;
         Timer timer;
+        MOTET_FIELDS(name, registering, awaited, timer)
+        bool is_valid() const { return std::max(name.size(), registering.size()) < wire::votequorum::kQdeviceNameSize; }
     } device_;
-};
 
-// The values of a rule that a Voting goes by, with this node's own votes.
-Bytes saved_rule(NodeId self, const Rule& rule);
-bool restore_rule(Reader& in, NodeId self, Rule& rule);
+    MOTET_FIELDS(rule_, local_, last_, tally_, ring_, continuing_, uncounted_, quorate_ring_, life_, repeated_, window_,
+                 device_)
+    bool is_valid() const {
+        return voters().self == last_.voters.self && std::max(continuing_.size(), uncounted_.size()) <= kNodesMax;
+    }
+};
 
 }  // namespace motet::quorum

@@ -6,6 +6,7 @@
 
 #include <random>
 
+#include "libs/base/archive.h"
 #include "libs/base/crc32c.h"
 #include "libs/worker/frame_state.h"
 
@@ -138,37 +139,36 @@ TEST_F(JournalTest, ImpossibleLengthsAreRefused) {
     EXPECT_FALSE(Journal::open(raw()));
 }
 
-TEST(FrameState, ComesBackAsItWas) {
-    FrameState state{.journal = 9, .delivery = 160, .submitted = 12, .submitted_sync = 3, .syncing = true, .submitted_while_syncing = 77,
-                     .known = {4, 8, 15}, .waiting = {{1, Bytes(40, 1)}, {1, Bytes(33, 2)}}, .waiting_sync = {{3, Bytes(32, 3)}}};
-    Bytes bytes;
-    encode_frame_state(state, bytes);
+TEST(FrameState, ComesBackAsItWasAndLeavesTheRestToTheService) {
+    using feed::Submit;
+    const FrameState state{.journal = 9, .delivery = 160, .submitted = 12, .submitted_sync = 3, .syncing = true, .submitted_while_syncing = 77,
+                           .known = {4, 8, 15}, .waiting = {{Submit::multicast, Bytes(40, 1)}, {Submit::operation, Bytes(33, 2)}},
+                           .waiting_sync = {{Submit::sync_done, Bytes(32, 3)}}};
+    Bytes bytes = saved(state);
     bytes.insert(bytes.end(), {1, 2, 3});
-    ByteView rest;
-    const auto back = decode_frame_state(bytes, rest);
-    ASSERT_TRUE(back);
-    EXPECT_EQ(rest.size(), 3u);
-    EXPECT_EQ(back->journal, 9u);
-    EXPECT_EQ(back->submitted, 12u);
-    EXPECT_TRUE(back->syncing);
-    EXPECT_EQ(back->known, state.known);
-    ASSERT_EQ(back->waiting.size(), 2u);
-    EXPECT_EQ(back->waiting[1].record, Bytes(33, 2));
-    EXPECT_EQ(back->waiting_sync[0].kind, 3u);
+    FrameState back;
+    Loader loader(bytes);
+    loader(back);
+    ASSERT_TRUE(loader.ok());
+    EXPECT_EQ(loader.rest().size(), 3u);
+    EXPECT_EQ(back.journal, 9u);
+    EXPECT_EQ(back.submitted, 12u);
+    EXPECT_TRUE(back.syncing);
+    EXPECT_EQ(back.known, state.known);
+    ASSERT_EQ(back.waiting.size(), 2u);
+    EXPECT_EQ(back.waiting[1].record, Bytes(33, 2));
+    EXPECT_EQ(back.waiting_sync[0].kind, Submit::sync_done);
 }
 
 TEST(FrameState, CutOrFalseBytesAreRefused) {
-    FrameState state{.known = {4, 8}, .waiting = {{1, Bytes(40, 1)}}, .waiting_sync = {}};
-    Bytes bytes;
-    encode_frame_state(state, bytes);
-    ByteView rest;
-    for (std::size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(decode_frame_state(ByteView(bytes).first(n), rest)) << n;
-    Bytes other = bytes;
-    other[0] = 9;
-    EXPECT_FALSE(decode_frame_state(other, rest));
-    Bytes many = bytes;
-    for (std::size_t i = 45; i < 53; ++i) many[i] = 0xff;   // the number of known connections
-    EXPECT_FALSE(decode_frame_state(many, rest));
+    FrameState state{.known = {4, 8}, .waiting = {{feed::Submit::multicast, Bytes(40, 1)}}, .waiting_sync = {}}, back;
+    const Bytes bytes = saved(state);
+    ASSERT_TRUE(load(bytes, back));
+    for (std::size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(load(ByteView(bytes).first(n), back)) << n;
+    state.waiting[0].record.resize(sizeof(feed::SubmitHeader) - 1);
+    EXPECT_FALSE(load(saved(state), back));
+    state.waiting[0] = {feed::Submit{9}, Bytes(40, 1)};
+    EXPECT_FALSE(load(saved(state), back));
 }
 
 }  // namespace

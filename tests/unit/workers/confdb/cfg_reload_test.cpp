@@ -202,15 +202,12 @@ TEST(CfgReload, ASuccessorKnowsThatAKeyWasDecidedOn) {
     }
     ring.merge({{1}, {2}});
     ring.run();
-    Bytes saved;
-    Writer out(saved);
-    ring[1].core.save(out);
+    const Bytes state = saved(ring[1].core);
     config::TotemSettings settings;
     for (NodeId id = 1; id <= 2; ++id) settings.nodes.push_back({.id = id, .name = "", .addresses = {"127.0.0." + std::to_string(id)}, .votes = 1});
     std::deque<std::pair<NodeId, Bytes>> bus;
     CfgNode successor(1, settings, bus);
-    Reader in(saved);
-    ASSERT_TRUE(successor.core.restore(in));
+    ASSERT_TRUE(load(state, successor.core));
     successor.core.on_applied(ring[1].pending.front().number, true, {}, successor.out());
     ASSERT_EQ(successor.operations.size(), 1u);
     ASSERT_EQ(successor.operations[0].what, Operation::prepare);
@@ -353,20 +350,18 @@ TEST(CfgReload, ANodeThatIsBusyWithAnotherSaysSoAtOnce) {
     EXPECT_EQ(vote->step, wire::cfg::ReloadStep::vote);
     EXPECT_EQ(vote->number, 77u);
     EXPECT_FALSE(vote->good);
-    EXPECT_EQ(vote->text, "another reload is under way there; reload again when that reload has ended") << "0.5 knows no other words";
+    EXPECT_EQ(vote->text, "another reload is under way there; reload again when that reload has ended") << "other nodes know it by these words";
 }
 
-TEST(CfgReload, IsRepeatedIfANodeOfAnyReleaseWasBusy) {
-    for (const char* busy : {"another reload is under way there; repeat it when that has ended",
-                             "another reload is under way there; reload again when that reload has ended"}) {
-        CfgRing ring(3);
-        const cfg::Prepared good = std::exchange(ring[3].found, {.good = false, .text = busy, .nodes = {}});
-        ring[1].request(1, Request::reload);
-        ring.run();
-        ring[3].found = good;
-        ring.pass(4000);
-        EXPECT_EQ(ring[1].code(1), Code::ok) << busy;
-    }
+TEST(CfgReload, IsRepeatedIfANodeWasBusy) {
+    const char* busy = "another reload is under way there; reload again when that reload has ended";
+    CfgRing ring(3);
+    const cfg::Prepared good = std::exchange(ring[3].found, {.good = false, .text = busy, .nodes = {}});
+    ring[1].request(1, Request::reload);
+    ring.run();
+    ring[3].found = good;
+    ring.pass(4000);
+    EXPECT_EQ(ring[1].code(1), Code::ok);
 }
 
 TEST(CfgReload, AKeyThatOnlySomeHaveStopsAll) {
@@ -518,28 +513,21 @@ TEST(CfgReload, ASuccessorFinishesWhatWasUnderWay) {
     ring[1].request(7, Request::track_start);
     ring[1].request_with(2, Request::try_shutdown, std::uint32_t{0});
     ring.run();
-    Bytes saved, again;
-    Writer out(saved);
-    ring[1].core.save(out);
+    const Bytes state = saved(ring[1].core);
     config::TotemSettings settings;
     for (NodeId id = 1; id <= 3; ++id) settings.nodes.push_back({.id = id, .name = "", .addresses = {"127.0.0." + std::to_string(id)}, .votes = 1});
     std::deque<std::pair<NodeId, Bytes>> bus;
     CfgNode successor(1, settings, bus);
-    Reader in(saved);
-    ASSERT_TRUE(successor.core.restore(in));
-    EXPECT_EQ(in.remaining(), 0u);
-    Writer twice(again);
-    successor.core.save(twice);
-    EXPECT_EQ(saved, again);
+    ASSERT_TRUE(load(state, successor.core));
+    EXPECT_EQ(saved(successor.core), state);
     successor.core.on_prepared(1, successor.found, successor.out());
     ASSERT_EQ(bus.size(), 1u);
     EXPECT_TRUE(wire::cfg::decode_reload_message(bus[0].second, false)->good);
     successor.request_with(7, Request::reply_shutdown, std::uint32_t{1});
     EXPECT_EQ(successor.code(2), Code::ok);
-    for (std::size_t cut = 0; cut < saved.size(); ++cut) {
+    for (std::size_t cut = 0; cut < state.size(); ++cut) {
         CfgNode broken(1, settings, bus);
-        Reader part(ByteView(saved).first(cut));
-        EXPECT_FALSE(broken.core.restore(part)) << cut;
+        EXPECT_FALSE(load(ByteView(state).first(cut), broken.core)) << cut;
     }
 }
 

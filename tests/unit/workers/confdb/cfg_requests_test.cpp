@@ -161,19 +161,14 @@ TEST_F(ReloadRequest, EachCallerHearsOfItsOwnRound) {
 TEST_F(ReloadRequest, ASuccessorGoesOnRepeating) {
     ask_with_one_late_file();
     ring.pass(10'000);
-    Bytes bytes;
-    Writer out(bytes);
-    ring[1].core.save(out);
-    ring[1].core.save_rest(out);
     CfgRing next(3);
-    Reader in(bytes);
-    ASSERT_TRUE(next[1].core.restore(in) && next[1].core.restore_rest(in));
+    ASSERT_TRUE(load(saved(ring[1].core), next[1].core));
     for (NodeId id = 1; id <= 3; ++id) next[id].found.text = kNew;
     next.pass(30'000);
     EXPECT_TRUE(next[3].did(Operation::commit));
 }
 
-// Node 3 is behind NAT. An older release says of no link that it stays the same.
+// Node 3 is behind NAT.
 TEST(ReloadBehindNat, AddressesOfMembersAreComparedOnlyWhereTheReloadChangesOne) {
     const auto outcome = [](std::uint8_t same_on_node_2, const char* nodeid) {
         CfgRing ring(3);
@@ -189,7 +184,7 @@ TEST(ReloadBehindNat, AddressesOfMembersAreComparedOnlyWhereTheReloadChangesOne)
     EXPECT_EQ(outcome(0xff, "3"), Code::ok);
     EXPECT_EQ(outcome(0xfd, "3"), Code::ok) << "link 1 changes";
     EXPECT_EQ(outcome(0xfe, "3"), Code::invalid_param) << "link 0 changes";
-    EXPECT_EQ(outcome(0, "3"), Code::invalid_param) << "an older release";
+    EXPECT_EQ(outcome(0, "3"), Code::invalid_param) << "all links change";
     EXPECT_EQ(outcome(0xff, "4"), Code::invalid_param) << "no member";
 }
 

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/archive.h"
 #include "workers/confdb/cfg.h"
 
 namespace motet::test {

@@ -8,9 +8,7 @@ using client::Request;
 
 class ReloadTrial : public testing::Test {
 protected:
-    void ask(Request type = Request::reload, NodeId older = 0) {
-        for (NodeId id = 1; id <= 3; ++id)
-            if (id != older) ring_[id].core.on_verdict(0, {}, ring_[id].out());
+    void ask(Request type = Request::reload) {
         ring_[2].found.loses_link = true;  // a name has another address there
         ring_[1].request(1, type);
         ring_.run();
@@ -55,11 +53,9 @@ TEST_F(ReloadTrial, ANodeKeepsItsLinksUntilAllCanKnowTheDecisionButNotForLong) {
     EXPECT_EQ(count(Operation::commit), 3);
 }
 
-TEST_F(ReloadTrial, BesideAnEarlierReleaseItSaysThatNothingWasTried) {
-    ask(Request::reload, 3);
-    EXPECT_EQ(count(Operation::try_links), 0);
-    EXPECT_EQ(ring_[1].code(1), Code::ok);
-    EXPECT_TRUE(ring_[1].said("were not tried, because node 3 runs a membership process of an earlier release"));
+TEST_F(ReloadTrial, EveryVoteSaysThatItsNodeTriesLinks) {
+    EXPECT_EQ(cfg::message_of(cfg::vote_for(ring_[1].found, false)).trial, wire::cfg::kTriesLinks)
+        << "without it a node of 0.8 leaves the trial out";
 }
 
 TEST_F(ReloadTrial, TheAdministratorCanLeaveItOutOnce) {
@@ -87,12 +83,7 @@ TEST_F(ReloadTrial, ASuccessorGoesOnWithIt) {
     ring_.run();
     CfgRing next(3);
     for (NodeId id = 1; id <= 3; ++id) {
-        Bytes bytes;
-        Writer out(bytes);
-        ring_[id].core.save(out), ring_[id].core.save_rest(out), ring_[id].core.save_trial(out);
-        Reader in(bytes);
-        ASSERT_TRUE(next[id].core.restore(in) && next[id].core.restore_rest(in) && next[id].core.restore_trial(in));
-        EXPECT_EQ(in.remaining(), 0U);
+        ASSERT_TRUE(load(saved(ring_[id].core), next[id].core));
         if (id != 2) next[id].core.on_verdict(ring_[id].operations.back().number, {}, next[id].out());
     }
     next.run();

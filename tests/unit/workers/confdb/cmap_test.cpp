@@ -1,4 +1,5 @@
 // cmap as its clients see it: codes, walks, notices and their order, and records that make no sense.
+#include "libs/base/archive.h"
 #include "tests/unit/workers/confdb/recorder.h"
 
 namespace motet::confdb {
@@ -192,22 +193,17 @@ TEST_F(CmapTest, ASuccessorTellsTheSameClients) {
     open(2);
     track("p.", 15, 1);
     track("p.key", 7, 2, 2);
-    Bytes saved;
-    Writer to(saved);
-    cmap.save(to);
+    const Bytes state = saved(cmap);
     Fanout others;
     Store fresh(others);
     Cmap successor(fresh, statistics, out);
     others.add(successor);
-    Reader in(saved);
-    ASSERT_TRUE(successor.restore(in));
-    EXPECT_EQ(in.remaining(), 0u);
+    ASSERT_TRUE(load(state, successor));
     fresh.set("p.key", Value::u8(1));
     EXPECT_EQ(notices(), (Lines{"2/2 4 p.key 2 0", "1/1 4 p.key 2 0"}));
-    for (std::size_t size = 0; size < saved.size(); ++size) {
+    for (std::size_t size = 0; size < state.size(); ++size) {
         Cmap broken(fresh, statistics, out);
-        Reader cut(ByteView(saved).first(size));
-        EXPECT_FALSE(broken.restore(cut)) << size;
+        EXPECT_FALSE(load(ByteView(state).first(size), broken)) << size;
     }
 }
 

@@ -304,33 +304,5 @@ TEST_F(Reload, AFewChangesOfClientsAreToldAtOnceAndAFloodIsNot) {
     EXPECT_EQ(node->host.told.size(), 9U);
 }
 
-// The state of a running worker of an older release: no configuration, no messages of the supervisor at its end.
-TEST_F(Reload, AnOlderSnapshotIsTakenUp) {
-    node->synchronise();
-    node->set("client.key", Value::text("kept"));
-    Bytes state;
-    node->engine().snapshot(state);
-    const std::size_t behind =
-        4 + old.encode().size() + 4 + 16 + 25 + 19;  // and an idle reload's rest, no grants and no trial
-    ASSERT_GT(state.size(), behind);
-    state.resize(state.size() - behind);
-    state[0] = 2;
-    Host host;
-    worker::Settings settings;
-    settings.self = 1, settings.incarnation = 2, settings.services = service_set(0) | service_set(1),
-    settings.config = fresh;
-    Engine later(settings, host);
-    const Status taken = later.restore(state);
-    ASSERT_TRUE(taken) << taken.error().text;
-    const Bytes news = later.look_outside(Instant{1});
-    ASSERT_FALSE(news.empty());
-    later.on_outside(news);
-    Bytes again;
-    later.snapshot(again);
-    const std::string_view text = as_text(again);
-    EXPECT_NE(text.find("kept"), text.npos);
-    EXPECT_NE(text.find("127.0.0.2"), text.npos) << "the reload that it had forgotten";
-}
-
 }  // namespace
 }  // namespace motet::confdb::test

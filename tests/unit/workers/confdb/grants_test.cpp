@@ -87,21 +87,5 @@ TEST_F(Granting, AGrantForWhichThereIsNoRoomFails) {
     EXPECT_EQ(node->shown("uidgid.uid.7"), "(none)");
 }
 
-TEST(Grants, ASnapshotOfVersionFourOpens) {
-    constexpr std::size_t kNoGrants = 1 + 8 + 8 + 4 + 4;  // what version 5 has at its end
-    constexpr std::size_t kNoTrial = 3 + 4 + 12;          // and version 6
-    Process old(configuration());
-    EXPECT_EQ(old.set("uidgid.uid.7", Value::u8(1)), 1U) << "a supervisor that sends no list is not waited for";
-    Bytes state;
-    old.engine().snapshot(state);
-    state.resize(state.size() - kNoGrants - kNoTrial);
-    const std::uint32_t version = 4;
-    std::memcpy(state.data(), &version, sizeof version);
-    Process fresh(configuration());
-    ASSERT_TRUE(fresh.engine().restore(state));
-    const auto get = wire::cmap_client::type_of(wire::cmap_client::Request::get);
-    EXPECT_EQ(fresh.ask(900, get, record(wire::cmap_client::GetRequest{1}, "uidgid.uid.7")), 1U) << "on the old connection";
-}
-
 }  // namespace
 }  // namespace motet::confdb::test

@@ -1,4 +1,5 @@
 // The object database: one tree, seen as objects and as a flat map.
+#include "libs/base/archive.h"
 #include "tests/unit/workers/confdb/recorder.h"
 #include "libs/config/key_access.h"
 
@@ -139,12 +140,12 @@ TEST_F(StoreTest, ASuccessorGoesOnWhereTheStoreWas) {
     store.create(top, "item", item);
     store.put(item, "k", Value{Type::binary, std::string("a\0b", 3)});
     store.set("totem.interface.0.ttl", Value::u8(3));
-    const Bytes saved = store.save();
+    const Bytes state = saved(store);
     Heard quiet;
     Store other(quiet);
-    ASSERT_TRUE(other.restore(saved));
+    ASSERT_TRUE(load(state, other));
     EXPECT_TRUE(quiet.lines.empty());
-    EXPECT_EQ(other.save(), saved);
+    EXPECT_EQ(saved(other), state);
     EXPECT_EQ(other.bytes(), store.bytes());
     EXPECT_EQ(other.erase("totem.interface.0.ttl"), Stored::ok);
     EXPECT_EQ(other.object(kRoot)->children().size(), 1u);   // implied ones still vanish
@@ -155,18 +156,19 @@ TEST_F(StoreTest, ASuccessorGoesOnWhereTheStoreWas) {
 
 TEST_F(StoreTest, NoBytesThatAreNotASavedStoreAreTaken) {
     store.set("a.b.c", Value::text("value"));
-    const Bytes saved = store.save();
+    const Bytes state = saved(store);
     Heard quiet;
     Store other(quiet);
-    for (std::size_t size = 0; size < saved.size(); ++size) {
-        EXPECT_FALSE(other.restore(ByteView(saved).first(size))) << size;
+    for (std::size_t size = 0; size < state.size(); ++size) {
+        EXPECT_FALSE(load(ByteView(state).first(size), other)) << size;
         EXPECT_EQ(other.objects(), 1u);
     }
-    for (std::size_t at = 0; at < saved.size(); ++at) {
-        Bytes broken = saved;
+    for (std::size_t at = 0; at < state.size(); ++at) {
+        Bytes broken = state;
         broken[at] ^= 0x55;
-        if (!other.restore(broken)) {
-            EXPECT_EQ(other.bytes(), 0u);
+        Store fresh(quiet);
+        if (!load(broken, fresh)) {
+            EXPECT_EQ(fresh.bytes(), 0u);
         }
     }
 }

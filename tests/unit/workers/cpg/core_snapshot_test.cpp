@@ -106,12 +106,9 @@ TEST_F(CpgSnapshot, InTheMiddleOfASynchronisationToo) {
     expect_same(first, second);
 }
 
-TEST_F(CpgSnapshot, OfAnotherVersionOrNodeOrCutShortIsRefused) {
+TEST_F(CpgSnapshot, OfAnotherNodeOrCutShortIsRefused) {
     fill();
     const Bytes bytes = snapshot();
-    Bytes other = bytes;
-    other[0] ^= 1;
-    EXPECT_FALSE(core.restore(other));
     EXPECT_FALSE(Core(2).restore(bytes));
     Bytes longer = bytes;
     longer.push_back(0);
@@ -164,18 +161,6 @@ TEST_F(CpgSnapshot, HoldersOfLocksAreCountedForEachRingAndAcrossWorkers) {
     EXPECT_EQ(position(), "8.0");
     ring(12, {1}, {1});
     EXPECT_EQ(position(), "12.1327217885");  // node 2, alone in a ring 12 of its own, begins at 506952122
-}
-
-TEST_F(CpgSnapshot, OfVersion1LacksOnlyThatCount) {
-    fill();
-    Bytes older = snapshot(), again;
-    older[0] = 1;
-    older.resize(older.size() - sizeof(std::uint64_t));
-    Core next(kSelf);
-    ASSERT_TRUE(next.restore(older));
-    next.snapshot(again);
-    EXPECT_EQ(again.size(), snapshot().size());
-    EXPECT_TRUE(next.synchronised());
 }
 
 }  // namespace

@@ -288,9 +288,9 @@ TEST(Agreement, VotesSetByHandDuringASynchronisationStay) {
     c.deliver(rest);
     for (const NodeId id : rest) {
         Bytes state;
-        c.node(id).core.save(state);  // and its worker is replaced
+        save(c.node(id).core, state);  // and its worker is replaced
         c.node(id).core = Core(id, c.node(id).file);
-        ASSERT_TRUE(c.node(id).core.restore(state));
+        ASSERT_TRUE(load(state, c.node(id).core));
         c.node(id).core.on_activate(kVotequorumService, 2, c.node(id).notes);
         EXPECT_EQ(c.node(id).core.votes().last().expected(), 4u) << id;
         EXPECT_EQ(c.node(id).core.votes().last().floor, 4u) << id;

@@ -164,19 +164,6 @@ TEST(WaitForAll, DoesNotEndByVotesThatNoWorkerHasSent) {
     EXPECT_EQ(c.node(1).core.reason(), Reason::waits_for_all);
 }
 
-TEST(TakeOver, ADecisionThatThePredecessorHasNotToldIsToldOnce) {
-    Cluster c(3);
-    c.ring({1, 2});
-    Node& node = c.node(1);
-    ASSERT_EQ(node.open(7, client::Interface::quorum), kOk);
-    ASSERT_EQ(node.track(7, 4), kOk);
-    node.notes.notes.clear();
-    node.core.on_predecessor(true, node.notes);
-    node.core.on_predecessor(false, node.notes);
-    EXPECT_EQ(node.notes.events[7], Lines{"quorum 1 1.4 [1 2]"});
-    EXPECT_EQ(node.notes.notes, Lines{"quorate: 2 votes of 3 present, 2 needed"});
-}
-
 // The files differ while an option is rolled out.
 TEST(TwoNode, EitherNodeSurvivesTheOtherWithAnyFurtherOptions) {
     const std::vector<std::string> further{"last_man_standing", "allow_downscale", "expected_votes_tracking"};

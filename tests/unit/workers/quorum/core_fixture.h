@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/archive.h"
 #include "libs/wire/service.h"
 #include "workers/quorum/core/core.h"
 
@@ -137,9 +138,9 @@ struct Node {
 
 inline void replace_worker(Node& node) {
     Bytes state;
-    node.core.save(state);
+    save(node.core, state);
     node.core = Core(node.core.self(), node.file);
-    ASSERT_TRUE(node.core.restore(state));
+    ASSERT_TRUE(load(state, node.core));
     node.configure(node.file);
 }
 

@@ -333,11 +333,11 @@ TEST(Save, ASuccessorDecidesAndTellsAsTheOneBeforeWouldHave) {
     ASSERT_EQ(c.node(1).open(6, client::Interface::votequorum), kOk);
     ASSERT_EQ(c.node(1).track(6, 4, 77), kOk);
     Bytes saved;
-    c.node(1).core.save(saved);
+    save(c.node(1).core, saved);
     Node heir(1, c.rule(1));
-    ASSERT_TRUE(heir.core.restore(saved));
+    ASSERT_TRUE(load(saved, heir.core));
     Bytes again;
-    heir.core.save(again);
+    save(heir.core, again);
     EXPECT_EQ(saved, again);
     EXPECT_EQ(heir.core.status_json({}), c.node(1).core.status_json({}));
     for (Core* core : {&c.node(1).core, &heir.core}) {
@@ -358,16 +358,16 @@ TEST(Save, WhatIsCutOrChangedIsRefusedOrHarmless) {
     c.ring({1, 2, 3});
     c.node(1).open(5, client::Interface::quorum);
     Bytes saved;
-    c.node(1).core.save(saved);
+    save(c.node(1).core, saved);
     for (std::size_t size = 0; size < saved.size(); ++size) {
         Node heir(1, c.rule(1));
-        EXPECT_FALSE(heir.core.restore(ByteView(saved).first(size))) << size;
+        EXPECT_FALSE(load(ByteView(saved).first(size), heir.core)) << size;
     }
     for (std::size_t at = 0; at < saved.size(); ++at) {
         Bytes bad = saved;
         bad[at] ^= 0xff;
         Node heir(1, c.rule(1));
-        if (heir.core.restore(bad)) heir.core.status_json({});
+        if (load(bad, heir.core)) heir.core.status_json({});
     }
 }
 

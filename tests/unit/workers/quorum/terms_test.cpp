@@ -75,7 +75,7 @@ TEST(Terms, ACutStatementIsNone) {
     Bytes message;
     wire::encode_statement(wire::Service::votequorum, {7, true, terms_of(file_of(3)), {}, {}, 0, 0, {}}, message);
     EXPECT_EQ(wire::decode_statement(message, false)->terms, terms_of(file_of(3)));
-    EXPECT_TRUE(vq::decode_reconfigure(message, false)) << "older releases must not count it as malformed";
+    EXPECT_TRUE(vq::decode_reconfigure(message, false)) << "Corosync must not count it as malformed";
     for (std::size_t size = 0; size < message.size(); ++size)
         EXPECT_FALSE(wire::decode_statement(ByteView(message).first(size), false));
 }

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/archive.h"
+
 namespace motet::sam {
 namespace {
 
@@ -138,21 +140,20 @@ TEST(SamCore, AnApplicationIsKnownByItsIdAndByItsPids) {
     EXPECT_EQ(rig.show(7), "");
 }
 
-TEST(SamCore, AStandbyIsToldToTakeOverWhenTheParentIsSilentForTooLong) {
+TEST(SamCore, AParentThatIsSilentForTooLongCountsAsHung) {
     Rig rig;
     rig.enrol(1, 1, 50);
     rig.attach(2, 1, 51);
     rig.time(1000);
     rig.time(2749);
-    EXPECT_EQ(rig.count(2, wire::Event::take_over), 0u);
+    EXPECT_EQ(rig.core.counters().hung_parents, 0u);
     rig.beat(1);
     rig.time(2749);
     rig.time(4498);
-    EXPECT_EQ(rig.count(2, wire::Event::take_over), 0u);
+    EXPECT_EQ(rig.core.counters().hung_parents, 0u);
     rig.time(4499);
-    EXPECT_EQ(rig.count(2, wire::Event::take_over), 1u);
-    EXPECT_TRUE(has(rig.show(1), "\"supervision\":\"hung\""));
     EXPECT_EQ(rig.core.counters().hung_parents, 1u);
+    EXPECT_TRUE(has(rig.show(1), "\"supervision\":\"hung\""));
 }
 
 TEST(SamCore, AWorkerThatHasForgottenAHangingParentHearsOfItFromTheStandby) {
@@ -161,9 +162,9 @@ TEST(SamCore, AWorkerThatHasForgottenAHangingParentHearsOfItFromTheStandby) {
     rig.time(1000);
     EXPECT_TRUE(has(rig.show(101), "\"supervisor\":50")) << rig.show(101);
     rig.time(2749);
-    EXPECT_EQ(rig.count(2, wire::Event::take_over), 0u);
+    EXPECT_EQ(rig.core.counters().hung_parents, 0u);
     rig.time(2750);
-    EXPECT_EQ(rig.count(2, wire::Event::take_over), 1u);
+    EXPECT_EQ(rig.core.counters().hung_parents, 1u);
     rig.core.on_disconnect(2, rig);
     rig.enrol(3, 1, 51);
     rig.time(3001);
@@ -213,11 +214,11 @@ TEST(SamCore, AWorkerThatSleptBlamesNobody) {
     rig.attach(2, 1, 51);
     rig.time(1000);
     rig.time(60'000);   // stopped for a minute
-    EXPECT_EQ(rig.count(2, wire::Event::take_over), 0u);
+    EXPECT_EQ(rig.core.counters().hung_parents, 0u);
     rig.beat(1);
     rig.time(60'001);
     rig.time(60'400);
-    EXPECT_EQ(rig.count(2, wire::Event::take_over), 0u);
+    EXPECT_EQ(rig.core.counters().hung_parents, 0u);
 }
 
 // Each time the parent would be due, the worker is dead, and its successor comes late.
@@ -228,18 +229,18 @@ TEST(SamCore, ASupervisorThatHangsIsFoundAlthoughTheWorkerDiesAgainAndAgain) {
         first.enrol(1, 1, 50);
         first.attach(2, 1, 51);
         first.time(1000);
-        first.core.snapshot(state);
+        save(first.core, state);
     }
-    std::size_t told = 0;
+    std::uint64_t found = 0;
     for (std::int64_t start : {3500, 6000}) {
         Rig successor;
-        ASSERT_TRUE(successor.core.restore(state));
+        ASSERT_TRUE(load(state, successor.core));
         for (std::int64_t ms = start; ms < start + 900; ms += 100) successor.time(ms);
-        told += successor.count(2, wire::Event::take_over);
+        found = successor.core.counters().hung_parents;
         state.clear();
-        successor.core.snapshot(state);
+        save(successor.core, state);
     }
-    EXPECT_GE(told, 1u);
+    EXPECT_EQ(found, 1u);
 }
 
 TEST(SamCore, RestartsBeyondTheBurstWaitTwiceAsLongEachAndAreForgottenInTime) {
@@ -324,24 +325,24 @@ TEST(SamCore, ARestoredCoreGoesOnWhereTheOldOneStopped) {
     old.enrol(3, 2, 60);
     old.fail(3, 1, 1500);
     Bytes state;
-    old.core.snapshot(state);
+    save(old.core, state);
     Rig fresh;
-    ASSERT_TRUE(fresh.core.restore(state));
+    ASSERT_TRUE(load(state, fresh.core));
     EXPECT_EQ(fresh.show(1), old.show(1));
     EXPECT_EQ(fresh.show(2), old.show(2));
     fresh.beat(1);
     fresh.time(2000);
     fresh.time(3500);
     fresh.time(4000);
-    EXPECT_EQ(fresh.count(2, wire::Event::take_over), 1u);
+    EXPECT_TRUE(has(fresh.show(1), "\"supervision\":\"hung\""));
     Bytes again;
     Rig third;
-    ASSERT_TRUE(third.core.restore(state));
-    third.core.snapshot(again);
+    ASSERT_TRUE(load(state, third.core));
+    save(third.core, again);
     EXPECT_EQ(again, state);
     for (std::size_t cut = 0; cut < state.size(); ++cut) {
         Rig broken;
-        EXPECT_FALSE(broken.core.restore(ByteView(state).first(cut))) << cut;
+        EXPECT_FALSE(load(ByteView(state).first(cut), broken.core)) << cut;
     }
 }
 
