@@ -45,7 +45,7 @@ help:
 	@echo "make check-rdma      three nodes over RDMA, on an emulated machine"
 	@echo "make check-witness   a pair with each form of the witness"
 	@echo "make check-architectures  a ring on arm64 and ppc64el, cross-built and emulated"
-	@echo "make check-earlier   an earlier release beside this: RELEASE=commit TREE=directory"
+	@echo "make check-earlier   the state, clients and rings of the last release with this build"
 	@echo "make check-packaging the tarball, the source package and RPM with their tests; two equal builds"
 	@echo "make check-sanitized the unit tests and the simulator under the sanitizers"
 	@echo "make model           the deep search of the quorum decision, most of an hour"

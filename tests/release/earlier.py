@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
-"""earlier.py TREE: what the release that is built in TREE has stored, and the programs that were linked with it, work with this build."""
+"""earlier.py TREE: what the last release has stored, and the programs that were linked with it, work with this build.
 
+last_release.py makes TREE."""
+
+import gzip
 import json
 import os
 import sys
@@ -23,7 +26,7 @@ checks = Checks()
 
 
 def old(program):
-    return next(str(path) for path in (tree / ".libs" / program, tree / program) if path.exists())
+    return str(tree / program)
 
 
 def with_old_libraries(node):
@@ -41,8 +44,7 @@ def expected_votes(node):
 
 def state():
     """The earlier release runs with the configuration and the key too."""
-    transport = "udps" if (tree / "membership/transport/udps").is_dir() else "knet"
-    with Cluster(3, transport, start=False, extra=CONFIG) as cluster:
+    with Cluster(3, "udps", start=False, extra=CONFIG) as cluster:
         for node in cluster.nodes:
             with_old_libraries(node)
             node.program = old("motet")
@@ -52,22 +54,20 @@ def state():
         cluster.must(1, old("corosync-quorumtool"), "-e", 4)
         wait_for("the votes on disk", lambda: any(path.stat().st_size for path in Path(first.state_dir).glob("ev_tracking")), 30)
         before = sequence(first)
-        said = cluster.run(1, old("motetctl"), "--runtime-dir", first.run_dir, "--json", "events")
-        events = json.loads(said.stdout)["events"] if said.returncode == 0 else None
+        events = json.loads(cluster.must(1, old("motetctl"), "--runtime-dir", first.run_dir, "--json", "events"))["events"]
         for node in cluster.nodes:
             node.stop()
             node.before, node.program = [], ""
         stored = {path.name: path.read_bytes() for path in Path(first.state_dir).glob("*.log")}
-        checks.that("the earlier release has a log of events if it shows events", bool(events) == ("events.log" in stored), said)
+        checks.that("the earlier release has logged events", events and "events.log" in stored, list(stored))
         for node in cluster.nodes:
             node.start()
         cluster.wait_members(3, seconds=60)
         checks.that("the ring's number goes on", sequence(first) > before, (before, sequence(first)))
         checks.that("the highest expected votes are kept", expected_votes(first) == 4, expected_votes(first))
-        if events:
-            now = first.events()
-            lost = [event for event in events if not any(event.items() <= each.items() for each in now)]
-            checks.that(f"its {len(events)} events are shown with all their fields", not lost, lost[:3])
+        now = first.events()
+        lost = [event for event in events if not any(event.items() <= each.items() for each in now)]
+        checks.that(f"its {len(events)} events are shown with all their fields", not lost, lost[:3])
         for name, content in stored.items():
             checks.that(f"{name} is kept whole", Path(first.state_dir, name).read_bytes().startswith(content))
 
@@ -87,10 +87,11 @@ def clients():
 
 def replicas():
     """The example of its manual page counts its runs in a directory."""
-    page = (tree / "docs/man/rsm_overview.3").read_text().partition(".SH EXAMPLES\n.nf\n")[2].partition("\n.fi\n")[0]
+    manual = gzip.decompress((tree / "usr/share/man/man3/rsm_overview.3.gz").read_bytes()).decode()
+    page = manual.partition(".SH EXAMPLES\n.nf\n")[2].partition("\n.fi\n")[0]
     with Cluster(1) as cluster:
         source, program = cluster.write("rsm.c", page.replace("\\-", "-").replace("\\e", "\\")), cluster.file("rsm")
-        folders = [f"-I{tree}/libs/rsm/include", f"-I{tree}/libs/client/include", f"-L{tree}/libs/client/.libs"]
+        folders = [f"-I{tree}/usr/include", f"-L{tree}/libs/client/.libs"]
         with_old_libraries(cluster.node(1))
         cluster.must(1, "cc", *folders, "-o", program, source, "-lmotet-rsm", "-lcpg", "-lcorosync_common")
         runs = [cluster.must(1, program, cluster.file("runs")) for _ in range(2)]
@@ -100,7 +101,6 @@ def replicas():
 
 
 def locks():
-    """Releases before 0.4 take no lock beside a later one."""
     with Cluster(2, start=False, extra=CONFIG) as cluster:
         cluster.node(2).program = old("motet")
         for node in cluster.nodes:
@@ -113,7 +113,7 @@ def locks():
 
 
 def witness():
-    """Its directory has the key and the record, and no identity. The node that is not upgraded is away meanwhile."""
+    """Its directory has the key, the record and the identity. The node that is not upgraded is away meanwhile."""
     with Cluster(2, "udps", token=1000, start=False) as cluster:
         one, two = cluster.nodes
         name_witness(cluster, "127.0.0.3")
@@ -146,10 +146,7 @@ if __name__ == "__main__":
     tree = Path(os.path.abspath(sys.argv[1]))
     state()
     clients()
-    if (tree / "libs/rsm").exists():
-        replicas()
-    if (tree / "tools/motetctl/lock/contender.cpp").exists():
-        locks()
-    if (tree / "witness").is_dir():
-        witness()
+    replicas()
+    locks()
+    witness()
     checks.end()

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 sys.path += [str(Path(__file__).resolve().parents[1] / folder) for folder in (".", "machines")]
 from builds import HOST, STORE
-from releases import LAST_RELEASE, RELEASES
+from releases import LAST_RELEASE
 
 
 class Part(NamedTuple):
@@ -41,7 +41,7 @@ BY_THE_CLOCK = [
     Part("parity", "make check-parity"),
     Part("rdma", "make check-rdma"),
     Part("memory", "make check-memory"),
-    *(Part(f"release-{name}", f"make check-earlier RELEASE={commit} TREE=../earlier/{commit}") for name, commit in RELEASES.items()),
+    Part(f"release-{LAST_RELEASE}", "make check-earlier", ("tree", LAST)),
     Part(
         "administrator",
         'seeds="1 2 3 4 $(seq -s " " $FRESH_SEED $((FRESH_SEED + 3)))" && echo "note - seeds $seeds" && '
