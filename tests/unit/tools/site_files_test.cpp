@@ -95,7 +95,7 @@ TEST(SiteFiles, WhatSystemdCannotTellIsSaid) {
     judge_site(site, unanswered);
     EXPECT_TRUE(unanswered.notes.at(0).starts_with("systemd does not answer"));
     site.unit = {"NeedDaemonReload=yes"};
-    EXPECT_TRUE(judged(site).notes.at(0).contains("daemon-reload"));
+    EXPECT_TRUE(judged(site).obstacles.at(0).contains("daemon-reload"));
 }
 
 TEST(SiteFiles, ASitesRuleForTheLogIsNamed) {
