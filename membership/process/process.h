@@ -82,7 +82,7 @@ private:
     void limit_frames();
     Status reconfigure(const config::Snapshot& snapshot);
     Status reconfigure_transport(const config::TotemSettings& settings);
-    bool carry_out(WorkerLink& link, const WorkerLink::Operation& operation);
+    bool carry_out(const WorkerLink::Operation& operation);
     void ask_for_buffers();
     void answer_config(std::uint64_t number, const Status& done);
     void tick();

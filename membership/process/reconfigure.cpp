@@ -68,7 +68,7 @@ Status Process::reconfigure(const config::Snapshot& snapshot) {
 // Those that are not for the supervisor. A new configuration with a new key has made that accepted beside the old one. The
 // others forget the old key when they hear that this node sends with the new one, so that must be true before the message
 // behind the operation leaves.
-bool Process::carry_out(WorkerLink& /*link*/, const WorkerLink::Operation& o) {
+bool Process::carry_out(const WorkerLink::Operation& o) {
     if (o.what == feed::kOperationSwitchKey)
         key_change_->use_new_key(now_);
     else if (o.what == feed::kOperationForgetKey)

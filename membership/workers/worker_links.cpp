@@ -109,7 +109,7 @@ bool WorkerLinks::drain(Instant now) {
 // These overtake the operations that wait for the supervisor.
 void WorkerLinks::carry_out_operations(WorkerLink& link) {
     for (std::size_t i = 0; i < link.operations().size();) {
-        if (carry_out_(link, link.operations()[i]))
+        if (carry_out_(link.operations()[i]))
             link.operation_done(i);
         else
             ++i;

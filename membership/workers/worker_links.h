@@ -14,7 +14,7 @@ namespace motet {
 class WorkerLinks final : private node::Workers::Host {
 public:
     // Returns false for an operation that is meant for the supervisor.
-    using CarryOut = std::function<bool(WorkerLink&, const WorkerLink::Operation&)>;
+    using CarryOut = std::function<bool(const WorkerLink::Operation&)>;
 
     // The socket of a link gets the poller's tag `first_tag` + the number of its worker.
     WorkerLinks(node::Node& node, loop::Poller& poller, std::uint64_t first_tag, Outbox& outbox, CarryOut carry_out)
