@@ -89,7 +89,7 @@ bool Replica::is_foreign(Member from, const Message& message) {
 
 void Replica::on(Member from, const Message& message, const Report& report) {
     Peer& peer = peers_[from];
-    peer = {message.from, message.term, report, beats_, false, peer.bad_snapshots};
+    peer = {message.from, message.term, report, beats_, false, peer.bad_snapshots, peer.bad_snapshot};
     if (message.term != promise_.term) return;
     if (report.role == Role::candidate) consider_vote(message.from, report);
     if (report.role == Role::leader) {

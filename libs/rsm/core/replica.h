@@ -123,8 +123,9 @@ private:
         Report report;
         std::uint64_t heard = 0;  // at which of our beats
         bool foreign = false;     // it has another state, and nothing else is known of it
-        // How many of its snapshots have failed their check here.
+        // Of its snapshots that have failed their check here: how many, and the index of the last.
         unsigned bad_snapshots = 0;
+        Index bad_snapshot = 0;
     };
     struct Request {
         std::uint64_t number = 0;

@@ -79,6 +79,8 @@ void Replica::fetch_snapshot(Index at_least) {
             needs_snapshot_ = 0;  // it is found out anew
             return;
         }
+        // A donor that serves two replicas at once may never notice the damage itself. It saves anew for a later index.
+        if (donor->report.applied > donor->bad_snapshot) at_least = std::max(at_least, donor->bad_snapshot + 1);
         transfer_ = {.next = {.donor = donor->identity, .at_least = at_least}, .answered = beats_};
     }
     transfer_->asked = beats_;
@@ -131,6 +133,7 @@ void Replica::on(Member from, const Message& message, const Piece& piece) {
         return install(*checkpoint, donor.report.version);
     }
     ++donor.bad_snapshots;
+    donor.bad_snapshot = piece.index;
     repair_ = {from.node, repair_.failures + 1, beats_ + (1U << std::min(repair_.failures, kRetryDoublingsMax))};
 }
 
