@@ -142,9 +142,9 @@ systemctl daemon-reload >/dev/null 2>&1 && systemctl try-restart motet-witness.s
 
 %pre libs
 # Until its restart, an engine of 0.8 needs its own library for each service that it starts. The loader prefers this copy.
-if [ -e %{_libexecdir}/motet/motet-membership ] && [ ! -e %{_libexecdir}/motet/engine ] && mkdir -m 755 %{_libexecdir}/motet/0.8; then
-    cp -a -t %{_libexecdir}/motet/0.8 %{_libdir}/libmotet-service.so.* &&
-        echo %{_libexecdir}/motet/0.8 >%{_sysconfdir}/ld.so.conf.d/00-motet-0.8.conf && /sbin/ldconfig || :
+if [ -e %{_libexecdir}/motet/motet-membership ] && [ ! -e %{_libexecdir}/motet/engine ] && mkdir -m 755 /usr/lib/motet-0.8; then
+    cp -a -t /usr/lib/motet-0.8 %{_libdir}/libmotet-service.so.* &&
+        echo /usr/lib/motet-0.8 >%{_sysconfdir}/ld.so.conf.d/00-motet-0.8.conf && /sbin/ldconfig || :
 fi
 
 %post libs -p /sbin/ldconfig
