@@ -247,7 +247,7 @@ Status Supervisor::resume(ByteView state) {
     in(*this);
     if (!in.complete()) return error("the state of the previous supervisor is damaged, or has other inner formats");
     // The kernel may have named this process after the descriptor that it was started from.
-    prctl(PR_SET_NAME, basename(node_.program.c_str()));
+    prctl(PR_SET_NAME, program_invocation_short_name);
     logging::open(logging::kept().to);
     logging::configure(node_.snapshot(), node_.options.log_level);
     if (Status spool = logging::open_spool(); !spool) return spool;

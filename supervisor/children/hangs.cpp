@@ -39,9 +39,11 @@ void Children::renew_workers() {
         if (state_.phase(i) != Phase::ready && !state_.failed(i)) return;
     while (*renewing_ < plan_.size()) {
         const std::size_t i = (*renewing_)++;
-        if (!state_.running(i) || replaced_code(children_[i].process.pid).empty()) continue;
-        MOTET_LOG(notice, "%s still runs a program or library from before the upgrade and is replaced; its clients stay",
-                  plan_[i].program);
+        if (!state_.running(i)) continue;
+        // A service of a third party may save no state, and would then lose its clients for the sake of a library.
+        const pid_t pid = children_[i].process.pid;
+        if (plan_[i].path != nullptr ? !is_outdated(pid) : replaced_code(pid).empty()) continue;
+        MOTET_LOG(notice, "%s still runs a program or library from before the upgrade and is replaced", plan_[i].program);
         children_[i].renewed = true;
         send_signal(children_[i].process, SIGKILL);
         return;

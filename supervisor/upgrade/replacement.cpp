@@ -22,6 +22,9 @@ void Replacement::begin() {
     if (node_.program.empty()) return refuse("the path of the program motet is not known; is /proc mounted?");
     Result<Programs> programs = Programs::open(node_.programs.folder);
     if (!programs) return refuse(programs.error().text);
+    for (const auto& [name, file] : node_.programs.held)
+        if (name != Programs::kServiceLibrary && !programs->held.contains(name))
+            return refuse((*programs)[name].path + " is not there or not executable; install Motet again");
     MOTET_LOG(notice, "asked to replace this supervisor by %s", node_.program.c_str());
     successor_ = {hold(node_.program, X_OK), std::move(*programs)};
     if (!successor_->supervisor) return give_up(node_.program + " is not there or not executable; install Motet again");
@@ -58,8 +61,8 @@ void Replacement::on_ready() {
     (void)!read(std::exchange(probe_, {}).errors.get(), said.data(), said.size() - 1);
     if (ended.code == control::kExitOtherFormats) return give_up({said.data(), std::strcspn(said.data(), "\n")});
     if (ended.code != 0)
-        return give_up(unasked_.back().path + " is broken, or of a release with other inner formats (" + ended.text +
-                       "); restart motet to use the installed programs");
+        return give_up(unasked_.back().path + " names no inner formats (" + ended.text +
+                       "); install Motet again, or restart it if you have gone back to 0.8");
     unasked_.pop_back();
     ask_next();
 }

@@ -20,7 +20,7 @@ LIBRARY = "libmotet-service.so.0"
 FILES = {**{name: binary(name) for name in PROGRAMS}, LIBRARY: f"{BUILD}/libs/worker/.libs/{LIBRARY}"}
 MARK = subprocess.run([binary("motet"), "--inner-formats"], capture_output=True, text=True, timeout=30, check=True).stdout.strip()
 OTHER = re.sub(r"\d", "0", MARK)
-WORKERS = ("cpg", "confdb", "quorum", "sam", "admin", "counter")
+WORKERS = ("cpg", "confdb", "quorum", "sam", "admin")
 EXTRA = f"""quorum: {{provider: corosync_votequorum, two_node: 1}}
 services:
   - {{name: counter, program: {binary("etc/examples/counter/counter")}, id: 41}}
@@ -75,7 +75,7 @@ def renewed(node):
 
 
 def goes_on(when, node):
-    for name in WORKERS:
+    for name in (*WORKERS, "counter"):
         replace(node, name)
     count = node.report("status")["supervisor"]["reloads"]
     done = node.run("corosync-cfgtool", "-R")
@@ -100,6 +100,10 @@ def running_node():
         wait_flowing(members)
         membership = children(node)["membership"]
 
+        (folder / "motet-admin").unlink()
+        said = refusal(node)
+        checks.that("USR2 refuses an installation that lacks a program", len(said) == 1 and "motet-admin is not there" in said[0], said)
+        install(folder, only=["motet-admin"])
         install(folder, OTHER, only=["motet-sam"])
         said = refusal(node)
         checks.that("USR2 refuses a single worker with other formats", len(said) == 1 and f"motet-sam has {OTHER}" in said[0], said)
@@ -115,10 +119,10 @@ def running_node():
         shutil.copy(seccomp, folder / "libseccomp.so.2")
         install(folder)
         found = renewed(node)
-        checks.that("with the same formats USR2 replaces all but membership", found == set(WORKERS), found)
+        checks.that("with the same formats USR2 replaces our workers", found == set(WORKERS), found)
         install(folder, only=["motet-sam", LIBRARY])
         found = renewed(node)
-        checks.that("then only the worker and the service that were mended", found == {"sam", "counter"}, found)
+        checks.that("then only the worker that was mended, and no service for its library", found == {"sam"}, found)
         (folder / "libseccomp.so.2").unlink()
         found = renewed(node)
         checks.that("and all that use a mended library of the system", found == set(WORKERS), found)
@@ -135,6 +139,18 @@ def running_node():
         node.start().wait_members(2, 60)
         wait_for("all processes", lambda: all_ready(node), 30)
         checks.that("a restart puts the installation in force", "restart-needed" not in node.ctl("status").stdout, node.ctl("status"))
+
+
+def under_corosyncs_name():
+    with Cluster(1, start=False) as cluster:
+        node = cluster.node(1)
+        (installed_on(cluster) / "corosync").symlink_to("motet")
+        node.program = node.program.removesuffix("motet") + "corosync"
+        node.start().wait_members(1)
+        node.process.send_signal(signal.SIGUSR2)
+        node.wait_log("has taken over", 30)
+        name = Path(f"/proc/{node.daemon()}/comm").read_text()
+        checks.that("a successor keeps the name corosync", name == "corosync\n", name)
 
 
 def mixed_start():
@@ -166,6 +182,7 @@ def without_a_word():
 need_namespaces()
 os.environ["LD_LIBRARY_PATH"] = f"{BUILD}/libs/worker/.libs"
 running_node()
+under_corosyncs_name()
 mixed_start()
 without_a_word()
 checks.end()
