@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "libs/config/report.h"
+#include "libs/config/snapshot.h"
 
 namespace motet::reader {
 
