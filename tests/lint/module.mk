@@ -16,3 +16,10 @@ cluster_tests += tests/runner_test.py
 EXTRA_DIST += tests/lint/results.py
 dist_check_SCRIPTS += tests/lint/results_test.py
 cluster_tests += tests/lint/results_test.py
+
+# The program needs only the types, and so no library.
+check_PROGRAMS += tests/lint/inner_shapes
+tests_lint_inner_shapes_SOURCES = tests/lint/inner_shapes.cpp
+dist_check_SCRIPTS += tests/lint/inner_formats.py
+EXTRA_DIST += tests/lint/inner_formats.txt
+TESTS += tests/lint/inner_formats.py

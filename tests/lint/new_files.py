@@ -4,7 +4,7 @@
 new_files.py [--fix] [--all] [FILE...]     FILEs: just these. --fix formats C and C++ files in place.
 
 clang-tidy reads each file that has changed since the last release: a header through one of the sources that include it. With --all,
-which a release needs, or when its checks have changed, it reads every source. A source that was clean with the same inputs is not read
+as in make lint-all, or when its checks have changed, it reads every source. A source that was clean with the same inputs is not read
 again (results.py).
 
 It runs release 22 of clang-format and clang-tidy, flake8 and mypy. A tool that is missing is named, and is an error where CI is set.
