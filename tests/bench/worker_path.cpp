@@ -19,6 +19,7 @@
 
 #include "libs/config/snapshot.h"
 #include "libs/control/control.h"
+#include "libs/control/inner_formats.h"
 #include "libs/feed/feed.h"
 #include "libs/loop/loop.h"
 #include "libs/metrics/values.h"

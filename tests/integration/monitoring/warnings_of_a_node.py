@@ -3,6 +3,7 @@
 
 import os
 import re
+import shutil
 import signal
 import sys
 from pathlib import Path
@@ -67,12 +68,15 @@ def long_times(cluster, node):
 def member_without_quorum(cluster, node):
     """Its quorum worker cannot be started, and is given up at the next change of the ring."""
     cluster.record.crashes_expected = True
-    cluster.must(node.number, "mount", "--bind", "/bin/false", binary("motet-quorum"))
+    program = shutil.copy(binary("motet-quorum"), cluster.file("motet-quorum"))
+    cluster.must(node.number, "mount", "--bind", program, binary("motet-quorum"))
+    restart(node)  # The supervisor now holds that copy.
+    os.chmod(program, 0o644)
     os.kill(node.pids()["motet-quorum"], signal.SIGKILL)
     cluster.node(3).stop()
     cluster.node(3).start()
     checks.that("the others name a member without quorum", all(says(cluster.node(n), "member-not-quorate") for n in (2, 3)))
-    cluster.must(node.number, "umount", binary("motet-quorum"))
+    os.chmod(program, 0o755)
     checks.that("until it has quorum again", all(map(says, cluster.nodes)))
 
 

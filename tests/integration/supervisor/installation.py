@@ -144,13 +144,17 @@ def running_node():
 def under_corosyncs_name():
     with Cluster(1, start=False) as cluster:
         node = cluster.node(1)
-        (installed_on(cluster) / "corosync").symlink_to("motet")
-        node.program = node.program.removesuffix("motet") + "corosync"
-        node.start().wait_members(1)
+        program = installed_on(cluster) / "corosync"
+        program.symlink_to("motet")
+        # Under this name it has no options for its directories.
+        script = 'mount -t tmpfs own /run && mount -t tmpfs own /var/lib && exec "$@"'
+        node.command = lambda *_: ["unshare", "--mount", "sh", "-c", script, "-", program, "-f", "-c", node.config]
+        node.start().wait_log("motet-membership is ready", 30)
         node.process.send_signal(signal.SIGUSR2)
         node.wait_log("has taken over", 30)
         name = Path(f"/proc/{node.daemon()}/comm").read_text()
         checks.that("a successor keeps the name corosync", name == "corosync\n", name)
+        node.stop()
 
 
 def mixed_start():
