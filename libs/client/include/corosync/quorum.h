@@ -4,8 +4,8 @@
  *
  * ## What quorum promises
  *
- * With votequorum and its default options at most one part of a partitioned cluster stays quorate. If all nodes run version 0.4
- * or later of Motet, a node that is cut off can read "not quorate" before the others read "quorate" for a ring without it. promises.md,
+ * With votequorum and its default options at most one part of a partitioned cluster stays quorate. If all nodes run Motet,
+ * a node that is cut off can read "not quorate" before the others read "quorate" for a ring without it. promises.md,
  * among the documents of the package, has the exceptions.
  *
  * ## What it does not promise
