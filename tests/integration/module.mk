@@ -155,6 +155,7 @@ EXTRA_DIST += \
 	tests/integration/harness/adapters.py \
 	tests/integration/harness/build.py \
 	tests/integration/harness/cases.py \
+	tests/integration/harness/children.py \
 	tests/integration/harness/cluster.py \
 	tests/integration/harness/confinement.py \
 	tests/integration/harness/conformance.py \

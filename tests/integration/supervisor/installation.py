@@ -12,6 +12,7 @@ from pathlib import Path
 
 sys.path[0] += "/.."
 from harness import BUILD, LIBRARIES, Checks, Cluster, binary, check_traffic, load, need_namespaces, wait_flowing, wait_for
+from harness.children import all_ready, replace
 from harness.confinement import children
 from harness.processes import mappings
 
@@ -45,17 +46,6 @@ def installed_on(cluster):
     cluster.node(1).program = str(folder / "motet")
     cluster.node(1).before = ["env", f"LD_LIBRARY_PATH={folder}:{LIBRARIES}:{os.environ['LD_LIBRARY_PATH']}"]
     return folder
-
-
-def all_ready(node):
-    found = node.report("status").get("supervisor", {}).get("children")
-    return found and all(child["state"] == "ready" for child in found)
-
-
-def replace(node, name):
-    before = children(node)[name]
-    os.kill(before, signal.SIGKILL)
-    wait_for(f"a new {name}", lambda: children(node).get(name, before) != before and all_ready(node), 30)
 
 
 def refusal(node):

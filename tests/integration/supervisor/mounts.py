@@ -13,6 +13,7 @@ import sys
 
 sys.path[0] += "/.."
 from harness import BUILD, Checks, Cluster, binary, has_knet, need_namespaces, skip, wait_for
+from harness.children import all_ready, replace
 from harness.confinement import children
 from harness.processes import tree
 
@@ -53,17 +54,6 @@ def foreign_files(node):
                 if path.startswith("/") and path != "/" and path not in DEVICES and not path.startswith(own):
                     found.append((link, path))
     return found
-
-
-def all_ready(node):
-    found = node.report("status").get("supervisor", {}).get("children")
-    return found and all(child["state"] == "ready" for child in found)
-
-
-def replace(node, name):
-    before = children(node)[name]
-    os.kill(before, signal.SIGKILL)
-    wait_for(f"a new {name}", lambda: children(node).get(name, before) != before and all_ready(node), 20)
 
 
 def take_over(node):
