@@ -53,8 +53,14 @@ def only_link(checks: Checks) -> None:
 def restart(checks: Checks) -> None:
     """Node 1 keeps its link to node 3 up, and misses the pings by which libknet would notice the new process."""
     with Cluster("mmm", transport="knet", token_coefficient=0) as cluster:
-        for member in load(cluster, "numbers", seconds=3):
-            member.finish()
+
+        def numbers_used() -> int:
+            """Sends a few messages more. The token goes round some dozen times for each, or less on a slow machine."""
+            load(cluster, "numbers", seconds=0.2, on=[3], linger=0.1)[0].finish()
+            return sum(link["tx_data_packets"] for link in cluster.node(3).links().values())
+
+        # libknet remembers the last 4096 numbers. If the first ones are not among them, it takes nothing for a duplicate.
+        wait_for("a thousand numbers", lambda: numbers_used() > 1000, 60)
         cluster.node(3).kill()
         lose(cluster, [Loss(3, 1)])
         cluster.node(3).start()
