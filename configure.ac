@@ -46,7 +46,8 @@ AS_IF([test "x$pointer_bytes" != x8], [AC_MSG_ERROR([$host is not supported: the
 
 PKG_CHECK_MODULES([YAML], [yaml-cpp >= 0.7], [], [AC_MSG_ERROR([yaml-cpp is needed: Debian package libyaml-cpp-dev])])
 PKG_CHECK_MODULES([XML], [libxml-2.0 >= 2.9], [], [AC_MSG_ERROR([libxml2 is needed: Debian package libxml2-dev])])
-PKG_CHECK_MODULES([ARCHIVE], [libarchive >= 3.5], [], [AC_MSG_ERROR([libarchive is needed: Debian package libarchive-dev])])
+PKG_CHECK_MODULES([ARCHIVE], [libarchive >= 3.5 zlib], [],
+    [AC_MSG_ERROR([libarchive and zlib are needed: Debian packages libarchive-dev and zlib1g-dev])])
 PKG_CHECK_MODULES([SECCOMP], [libseccomp >= 2.5.2], [], [AC_MSG_ERROR([libseccomp 2.5.2 or later is needed: Debian package libseccomp-dev])])
 dnl That version, which RHEL 9 has, knows these two calls, but its header lacks their names for SCMP_SYS().
 PKG_CHECK_EXISTS([libseccomp < 2.5.3], [CPPFLAGS="-D__SNR_epoll_pwait2=__NR_epoll_pwait2 -D__SNR_pidfd_getfd=__NR_pidfd_getfd $CPPFLAGS"])

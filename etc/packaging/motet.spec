@@ -24,7 +24,7 @@ BuildRequires:  libstdc++-static yaml-cpp-static
 %endif
 BuildRequires:  pkgconfig(yaml-cpp) pkgconfig(libseccomp) >= 2.5.2 pkgconfig(libcap-ng) pkgconfig(libqb) pkgconfig(libknet)
 BuildRequires:  pkgconfig(librdmacm) pkgconfig(libibverbs) pkgconfig(libcrypto) >= 3.0 pkgconfig(libmicrohttpd) pkgconfig(libxml-2.0)
-BuildRequires:  pkgconfig(libarchive) pkgconfig(gtest_main) git-core
+BuildRequires:  pkgconfig(libarchive) pkgconfig(zlib) pkgconfig(gtest_main) git-core
 %if 0%{?suse_version}
 BuildRequires:  nlohmann_json-devel
 %else

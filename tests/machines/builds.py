@@ -23,6 +23,7 @@ PACKAGES = """
     corosync pacemaker pacemaker-cli-utils logrotate man-db bash-completion
     build-essential debhelper ccache autoconf automake libtool libcap-ng-dev libgtest-dev libibverbs-dev libknet-dev libmicrohttpd-dev
     libarchive-dev libqb-dev librdmacm-dev libseccomp-dev libssl-dev libxml2-dev libyaml-cpp-dev nlohmann-json3-dev pkgconf python3
+    zlib1g-dev
     -sbd +sbd +corosync +lib(cfg|cmap|corosync-common|cpg|quorum|sam|votequorum)[0-9]+(t64)?
 """.split()
 

@@ -105,7 +105,15 @@ def refuses():
     huge.size = 3 << 30
     Path("bomb").write_bytes(gzip.compress(huge.tobuf()) + gzip.compress(bytes(1 << 20)) * (3 << 10))
     Path("crowd").write_bytes(gzip.compress(small.tobuf() * 70000))
+    plain = Path(pack("plain", CABLE, "w")).read_bytes() + bytes(1 << 18)
+    Path("altered").write_bytes(gzip.compress(plain, 0).replace(b'"node"', b'"nope"', 1))
+    sparse = tarfile.TarInfo("journal")
+    sparse.size, sparse.pax_headers = 1 << 30, {"GNU.sparse.major": "1", "GNU.sparse.minor": "0", "GNU.sparse.realsize": "1"}
+    holes = gzip.compress(b"0\n" * (1 << 19)) * 256
+    Path("holes").write_bytes(gzip.compress(sparse.tobuf() + b"%d\n" % (1 << 26)) + holes)
     for name, words in (
+        ("altered", "gzip data are damaged"),
+        ("holes", "memory"),
         ("cut", "cut short"),
         (pack("other", "nothing"), "no events.json"),
         ("missing", "No such file"),

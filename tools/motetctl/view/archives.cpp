@@ -2,15 +2,21 @@
 
 #include <archive.h>
 #include <archive_entry.h>
+#include <sys/resource.h>
 #include <sys/time.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <clocale>
 #include <csignal>
+#include <cstring>
 #include <ctime>
+#include <fstream>
 #include <memory>
+#include <new>
 
 #include "libs/base/format.h"
 #include "tools/motetctl/incidents/reading.h"
@@ -42,12 +48,54 @@ private:
     }
 };
 
+// A single header can make libarchive allocate thousands of times its own size, as for the map of a sparse file.
+class MemoryLimit {
+public:
+    MemoryLimit() {
+        rlim_t pages = 0;
+        std::ifstream("/proc/self/statm") >> pages;
+        getrlimit(RLIMIT_AS, &before_);
+        const rlim_t most = pages * static_cast<rlim_t>(getpagesize()) + kUnpackingMemoryMax;
+        const rlimit lower{std::min(before_.rlim_cur, most), before_.rlim_max};
+        setrlimit(RLIMIT_AS, &lower);
+    }
+    ~MemoryLimit() { setrlimit(RLIMIT_AS, &before_); }
+    MemoryLimit(const MemoryLimit&) = delete;
+    MemoryLimit& operator=(const MemoryLimit&) = delete;
+
+private:
+    rlimit before_{};
+};
+
+// libarchive does not check the sum at the end of gzip, so the file is read through zlib, which passes all others on.
+class Source {
+public:
+    explicit Source(int file) : file_(gzdopen(dup(file), "rb"), gzclose) {}
+
+    static la_ssize_t read(archive* to, void* source, const void** block) {
+        Source& self = *static_cast<Source*>(source);
+        *block = self.block_.data();
+        const int size = gzread(self.file_.get(), self.block_.data(), kBlockBytes);
+        int problem = Z_ERRNO;
+        gzerror(self.file_.get(), &problem);
+        if (size >= 0 && problem == Z_OK) return size;
+        archive_set_error(to, EIO, "%s", problem == Z_ERRNO ? std::strerror(errno) : "its gzip data are damaged");
+        return ARCHIVE_FATAL;
+    }
+
+private:
+    std::unique_ptr<gzFile_s, decltype(&gzclose)> file_;
+    std::array<char, kBlockBytes> block_{};
+};
+
 using Archive = std::unique_ptr<archive, decltype(&archive_free)>;
 
 Error failure(const Archive& of) {
     const char* const text = archive_error_string(of.get());
     return Error{text != nullptr && *text != '\0' ? text : "it is damaged"};
 }
+
+Error too_much() { return Error{formatted("it holds more than {} GiB", kUnpackedBytesMax >> 30)}; }
 
 // The present member's beginning. `bytes` counts all that is unpacked.
 Result<std::string> read_member(const Archive& in, std::size_t most, std::size_t& bytes) {
@@ -56,8 +104,7 @@ Result<std::string> read_member(const Archive& in, std::size_t most, std::size_t
         const la_ssize_t size = archive_read_data(in.get(), block.data(), std::min(block.size(), most - text.size()));
         if (size == 0) break;
         if (size < 0) return failure(in);
-        if ((bytes += static_cast<std::size_t>(size)) > kUnpackedBytesMax)
-            return Error{formatted("it holds more than {} GiB", kUnpackedBytesMax >> 30)};
+        if ((bytes += static_cast<std::size_t>(size)) > kUnpackedBytesMax) return too_much();
         text.append(block.data(), static_cast<std::size_t>(size));
     }
     return text;
@@ -72,6 +119,17 @@ Status pass_member(const Archive& in, std::size_t& bytes) {
     }
 }
 
+// The sum lies behind the last member.
+Status pass_rest(const Archive& in, Source& source, std::size_t bytes) {
+    for (const void* block = nullptr; bytes <= kUnpackedBytesMax;) {
+        const la_ssize_t size = Source::read(in.get(), &source, &block);
+        if (size == 0) return Done{};
+        if (size < 0) return failure(in);
+        bytes += static_cast<std::size_t>(size);
+    }
+    return too_much();
+}
+
 // Empty unless `why` reads this member.
 std::string path_of_part(archive_entry* member) {
     const char* const path = archive_entry_pathname(member);
@@ -83,8 +141,10 @@ std::string path_of_part(archive_entry* member) {
 
 }  // namespace
 
-Result<Unpacked> unpack(int file) {
-    const TimeLimit limit;
+Result<Unpacked> unpack(int file) try {
+    const TimeLimit time;
+    const MemoryLimit memory;
+    Source source(file);
     // libarchive drops a name in a zip file that the locale cannot show.
     (void)std::setlocale(LC_CTYPE, "C.UTF-8");
     const Archive in(archive_read_new(), archive_free);
@@ -94,7 +154,7 @@ Result<Unpacked> unpack(int file) {
           archive_read_support_filter_zstd, archive_read_support_format_tar, archive_read_support_format_zip,
           archive_read_support_format_empty, archive_read_support_format_raw})
         if (support(in.get()) != ARCHIVE_OK) return failure(in);
-    if (archive_read_open_fd(in.get(), file, kBlockBytes) != ARCHIVE_OK) return failure(in);
+    if (archive_read_open(in.get(), &source, nullptr, Source::read, nullptr) != ARCHIVE_OK) return failure(in);
 
     Unpacked out;
     std::size_t bytes = 0, kept = 0;
@@ -104,7 +164,10 @@ Result<Unpacked> unpack(int file) {
         const int next = archive_read_next_header(in.get(), &member);
         if (next != ARCHIVE_OK && next != ARCHIVE_WARN && next != ARCHIVE_EOF) return failure(in);
         if (archive_format(in.get()) == ARCHIVE_FORMAT_EMPTY) out.plain = "";
-        if (next == ARCHIVE_EOF) return out;
+        if (next == ARCHIVE_EOF) {
+            if (const Status passed = pass_rest(in, source, bytes); !passed) return passed.error();
+            return out;
+        }
 
         const bool plain = archive_format(in.get()) == ARCHIVE_FORMAT_RAW;
         const std::string path = path_of_part(member);
@@ -117,6 +180,8 @@ Result<Unpacked> unpack(int file) {
         if (const Status passed = pass_member(in, bytes); !passed) return passed.error();
     }
     return Error{formatted("it has more than {} members", kMembersMax)};
+} catch (const std::bad_alloc&) {
+    return Error{"it needs too much memory"};
 }
 
 Result<std::string> pack(const FileTexts& files) {

@@ -13,6 +13,7 @@ using FileTexts = std::map<std::string, std::string>;  // by their paths
 // Beyond any of these a report is refused. docs/reference/incidents.md states them.
 inline constexpr std::size_t kReportBytesMax = std::size_t{256} << 20;  // of the parts that are kept, with their names
 inline constexpr std::size_t kUnpackedBytesMax = std::size_t{2} << 30, kMembersMax = 65536;
+inline constexpr std::size_t kUnpackingMemoryMax = 2 * kReportBytesMax;
 
 // Each text ends one byte behind kPartBytesMax, which shows that the limit is passed.
 struct Unpacked {

@@ -43,7 +43,8 @@ Result<Unpacked> read_file_or_pipe(const std::string& path) {
     if (!file) return unreadable(path, std::strerror(errno));
     Result<Unpacked> read = unpack(file.get());
     if (!read)
-        return Error{formatted("{}: is no archive of tar, or is cut short or too large ({})", path, read.error().text)};
+        return Error{
+            formatted("{}: is no archive of tar, or is damaged, cut short or too large ({})", path, read.error().text)};
     if (read->plain == "") return Error{path + ": is empty"};
     return read;
 }
