@@ -94,6 +94,9 @@ TEST(SiteFiles, WhatSystemdCannotTellIsSaid) {
     Steps unanswered;
     judge_site(site, unanswered);
     EXPECT_TRUE(unanswered.notes.at(0).starts_with("systemd does not answer"));
+    site.runs_systemd = true;
+    judge_site(site, unanswered);
+    EXPECT_TRUE(unanswered.obstacles.at(0).starts_with("systemd does not answer"));
     site.unit = {"NeedDaemonReload=yes"};
     EXPECT_TRUE(judged(site).obstacles.at(0).contains("daemon-reload"));
 }

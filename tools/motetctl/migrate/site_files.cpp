@@ -98,7 +98,8 @@ std::string consequence(const Setting& one) {
 
 void judge_drop_ins(const Site& site, Steps& steps) {
     if (site.unit.empty())
-        steps.notes.emplace_back("systemd does not answer, so copies and drop-ins of corosync.service are not checked");
+        (site.runs_systemd ? steps.obstacles : steps.notes)
+            .emplace_back("systemd does not answer, so copies and drop-ins of corosync.service are not checked");
     if (std::ranges::contains(site.unit, kUnitChanged))
         steps.obstacles.emplace_back(
             "the latest changes to the files of corosync.service are not checked; run systemctl daemon-reload, and check "

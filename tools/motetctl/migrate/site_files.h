@@ -22,6 +22,7 @@ struct Site {
     std::vector<SiteFile> rotations;   // the files of logrotate, without Motet's
     std::vector<std::string> logs;     // the files that kOwnRotation names in kLogFolders
     bool log_folders_are_one = false;  // by a link or a mount
+    bool runs_systemd = false;
 };
 
 inline constexpr std::string_view kUnitChanged = "NeedDaemonReload=yes";

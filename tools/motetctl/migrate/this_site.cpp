@@ -93,6 +93,7 @@ Site this_site() {
     for (const std::string& path : paths_in(site.unit, "FragmentPath="))
         if (!fs::equivalent(path, kPackagedUnit, ignored)) site.unit_copy = path;
     for (const std::string& path : paths_in(site.unit, "DropInPaths=")) site.drop_ins.push_back(read(path));
+    site.runs_systemd = fs::is_directory("/run/systemd/system", ignored);
     site.edited_unit = edited_unit();
     site.rotations = rotations();
     for (const char* folder : kLogFolders)
