@@ -24,6 +24,7 @@ TOP = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/integration"))
 from harness.processes import alive, children, signal_all, tree
 
+OWN_FILES = ("tests/release/check.py", "tests/release/parts.py", "tests/releases.py", "tests/machines/builds.py")
 LIMIT_SECONDS = 3 * 3600  # that the gate waits for one part; then it has failed
 ENDING_SECONDS = 120  # for a part that is stopped, to take its machines down
 WRONG = re.compile(r"^not ok - ", re.M)
@@ -170,6 +171,9 @@ def main(arguments: list[str], top: Path = TOP, stages: Stages = STAGES) -> int:
             parser.error(f"there is no part {wish}; the parts are {' '.join(parts)}")
     if not (top / ".git").exists():
         sys.exit("check-release: needs a clone of the repository, since it checks a commit and builds the last release")
+    # The gate itself runs from the working tree.
+    if not only and (own := git("diff", "--name-only", "HEAD", "--", *OWN_FILES, place=top)):
+        sys.exit(f"check-release: {own.split()[0]} decides what is checked, and differs from the commit; commit it or undo the change")
     wanted = with_needs([name for name in parts if name.startswith(only or "")], parts)
     home = Path(os.environ.get("RELEASE_DIR", "/var/tmp/motet-release")).resolve()
     home.mkdir(parents=True, exist_ok=True)

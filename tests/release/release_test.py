@@ -89,6 +89,18 @@ def seeds():
     checks.that("other sources get another one", gate(draws)[1][-1] != first, first)
 
 
+def own_files():
+    (top / "tests/release").mkdir(parents=True)
+    commit("tests/release/parts.py", "all parts")
+    (top / "tests/release/parts.py").write_text("fewer parts")
+    said = ""
+    try:
+        gate(in_turn(part("a")))
+    except SystemExit as refusal:
+        said = str(refusal)
+    checks.that("a whole run is refused if its list of parts is not the commit's", "tests/release/parts.py" in said, said)
+
+
 def order():
     meet = f"touch {directory}/%s; timeout 60 sh -c 'until [ -e {directory}/%s ]; do sleep 0.05; done'"
     found = gate([[[part("a", meet % ("a", "b"))], [part("b", meet % ("b", "a"))]]])
@@ -149,4 +161,5 @@ with tempfile.TemporaryDirectory(prefix="motet-test-") as directory:
     verdicts()
     seeds()
     order()
+    own_files()
 checks.end()
