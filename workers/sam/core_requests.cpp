@@ -7,7 +7,7 @@
 namespace motet::sam {
 namespace {
 
-constexpr std::uint32_t kOk = 1, kInvalid = 7, kNotExist = 12, kAccess = 11;   // cs_error_t
+constexpr std::uint32_t kOk = 1, kInvalid = 7, kNotExist = 12, kAccess = 11, kTooBig = 26;   // cs_error_t
 constexpr std::uint32_t kBeatMin = 100, kBeatMax = 10'000;                     // ms
 constexpr std::size_t kReplyMax = 60 * 1024;
 constexpr std::size_t kShownMax = 100;
@@ -262,6 +262,7 @@ void Core::on_admin(ConnId conn, const Client& client, wire::Request type, std::
         out.event(app->parent, type == wire::Request::restart ? wire::Event::restart : wire::Event::fail, {});
         return answer(kOk);
     case wire::Request::data_of: {
+        if (app->data.size() != app->data_total) return answer(kTooBig);
         if (wanted.offset > app->data.size()) return answer(kInvalid);
         const std::size_t length = std::min(app->data.size() - wanted.offset, kReplyMax);
         return answer(kOk, ByteView(app->data).subspan(wanted.offset, length));

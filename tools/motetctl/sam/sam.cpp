@@ -122,6 +122,7 @@ int about_one(const Invocation& line, wire::Request type) {
         if (!ask(*link, type, wanted, head, body)) return kNoAnswer;
         if (head.error == 12) return std::fprintf(stderr, "motetctl: no application has the id or pid %s, or nobody supervises it; see motetctl sam list\n", line.given.operands[0].c_str()), kNoAnswer;
         if (head.error == 11) return std::fprintf(stderr, "motetctl: application %s belongs to another user. Run motetctl as root.\n", line.given.operands[0].c_str()), kNoAnswer;
+        if (head.error == 26) return std::fprintf(stderr, "motetctl: the node has no copy of the data of application %s, as it is too large; the application itself still has it\n", line.given.operands[0].c_str()), kNoAnswer;
         if (head.error != 1) return std::fprintf(stderr, "motetctl: the sam service answers with error %u\n", head.error), kNoAnswer;
         if (type == wire::Request::data_of) data += body;
         wanted.offset += body.size();
@@ -162,8 +163,9 @@ int start(const Invocation& line) {
             return bad_usage(line, formatted("--interval {}: 0.01 to 86400 seconds", interval));
         options.interval_ms = static_cast<int>(seconds * 1000);
     }
-    if (given.has("warn-signal")) options.warn_signal = std::atoi(given.value("warn-signal").c_str());
-    if (options.warn_signal < 1 || options.warn_signal > 64)
+    const std::string signal = given.value("warn-signal");
+    if (given.has("warn-signal")) options.warn_signal = std::atoi(signal.c_str());
+    if (signal.size() > 2 || signal.find_first_not_of("0123456789") != std::string::npos || options.warn_signal < 1 || options.warn_signal > 64)
         return bad_usage(line, formatted("--warn-signal {}: a signal number from 1 to 64", given.value("warn-signal")));
     std::vector<std::string> words = given.operands;
     std::vector<char*> program;

@@ -193,6 +193,10 @@ TEST(SamCore, TheSuccessorKeepsTheRegistrationWithItsData) {
     EXPECT_EQ(rig.core.size(), 1u);
     rig.say(999, wire::Request::data_of, wire::TargetRequest{1, 1});
     EXPECT_EQ(rig.body(), "bc");
+    data.head.total = wire::kDataKeptMax + 1, data.head.length = 0;
+    rig.say(3, wire::Request::data, data.head);
+    rig.say(999, wire::Request::data_of, wire::TargetRequest{1, 0});
+    EXPECT_EQ(rig.error(), 26u) << "no copy is not the same as no data";
 }
 
 TEST(SamCore, WithoutParentAndStandbyAnApplicationIsLostAndSaidToBe) {
