@@ -63,8 +63,10 @@ cs_error_t ask(Connection& connection, wire::Request type, std::span<const ByteV
 // A whole value, of any length; read in parts that belong together.
 struct Fetched {
     confdb_value_types_t type = CONFDB_VALUETYPE_ANY;
+    std::uint32_t cmap_type = 0;
     std::string key, value;
 };
+cs_error_t put(Connection& connection, hdb_handle_t object, std::string_view key, std::uint32_t cmap_type, ByteView value);
 cs_error_t fetch(Connection& connection, hdb_handle_t object, std::string_view key, Fetched& out);
 cs_error_t fetch_at(Connection& connection, hdb_handle_t object, std::uint32_t index, Fetched& out);
 

@@ -72,6 +72,7 @@ cs_error_t read(Connection& c, wire::Request type, wire::ReadRequest head, std::
             }
             const char* bytes = reinterpret_cast<const char*>(more.data()) + kRest;
             out.type = from_wire(info);
+            out.cmap_type = info;
             out.key.assign(bytes, reply.key_length);
             out.value.append(bytes + reply.key_length, came - reply.key_length);
             if (out.value.size() == reply.length) return CS_OK;
@@ -127,6 +128,10 @@ cs_error_t count(confdb_handle_t handle, hdb_handle_t object, const void* key_na
 
 }  // namespace
 
+cs_error_t put(Connection& connection, hdb_handle_t object, std::string_view key, std::uint32_t cmap_type, ByteView value) {
+    return write(connection, wire::Request::put, object, key, cmap_type, value);
+}
+
 cs_error_t fetch(Connection& connection, hdb_handle_t object, std::string_view key, Fetched& out) {
     wire::ReadRequest head;
     head.object = object;
@@ -150,7 +155,7 @@ cs_error_t confdb_key_create(confdb_handle_t handle, hdb_handle_t parent_object_
                              size_t value_len) {
     if (value == nullptr && value_len != 0) return CS_ERR_INVALID_PARAM;
     return with(handle, key_name, key_name_len, [&](Connection& c, std::string_view key) {
-        return write(c, wire::Request::put, parent_object_handle, key, to_wire(CONFDB_VALUETYPE_ANY), bytes_of(value, value_len));
+        return put(c, parent_object_handle, key, to_wire(CONFDB_VALUETYPE_ANY), bytes_of(value, value_len));
     });
 }
 
@@ -158,7 +163,7 @@ cs_error_t confdb_key_create_typed(confdb_handle_t handle, hdb_handle_t parent_o
                                    confdb_value_types_t type) {
     if (key_name == nullptr || (value == nullptr && value_len != 0)) return CS_ERR_INVALID_PARAM;
     return with(handle, key_name, length_of(key_name), [&](Connection& c, std::string_view key) {
-        return write(c, wire::Request::put, parent_object_handle, key, to_wire(type), bytes_of(value, value_len));
+        return put(c, parent_object_handle, key, to_wire(type), bytes_of(value, value_len));
     });
 }
 

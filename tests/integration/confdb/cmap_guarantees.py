@@ -3,6 +3,7 @@
 watchers survive the worker's process; run-time access; statistics of processes that hang; bounded tools.
 
 KILLS=N: so many deaths of motet-confdb during the changes (default 5)."""
+import json
 import os
 import pathlib
 import signal
@@ -111,7 +112,7 @@ def motetctl(checks, node):
     checks.that("set makes no objects", ctl("set", "none.key=8").returncode == 1)
     checks.that("a type is kept", ctl("set", "totem.token=1500").returncode == 0 and "(u32) = 1500" in tool(node, "-g", "totem.token").stdout and
                 ctl("set", "totem.token=words").returncode == 1)
-    checks.that("dump shows the tree", ctl("dump", "one").stdout == "one.two.key=8\none.other\n", ctl("dump", "one").stdout)
+    checks.that("dump shows the tree", ctl("dump", "one").stdout == "one.two.key=8\none.other\n#type object one.other\n", ctl("dump", "one").stdout)
     checks.that("and as JSON", '"path":"one.two.key","type":"str","value":"8"' in ctl("dump", "one", "--json").stdout, ctl("dump", "one", "--json").stdout)
     made, got = ctl("create", "-shop.mode=open", "--", "--other.key=1"), ctl("get", "-shop.mode", "--", "--other.key")
     checks.that("a path may begin with a dash", got.stdout == "-shop.mode=open\n--other.key=1\n", (made, got))
@@ -146,6 +147,46 @@ def motetctl(checks, node):
         "object_deleted> loaded.new.inner", "object_deleted> loaded.b", "object_deleted> loaded.new", "object_deleted> loaded"], out)
     checks.that("delete removes objects", ctl("delete", "one").returncode == 0 and get(node, "one.two.key") is None)
     checks.that("bad usage is 2", ctl("what").returncode == 2)
+    all_or_nothing(checks, node, ctl)
+    round_trip(checks, node, ctl)
+
+
+def all_or_nothing(checks, node, ctl):
+    ctl("create", "shop.mode=open", "shop.item.n=1")
+    tool(node, "-s", "shop.stock", "u8", "7")
+    before = ctl("dump", "shop").stdout
+    lines = node.cluster.write("faulty", "shop.mode=closed\nshop.stock\n")
+    for words in ("delete shop -dry-run", "delete shop.mode -n", "delete shop totem", "delete shop totem.cluster_name", "delete shop.item[]",
+                  "delete shop.item[x]", "delete shop.mode .", "set shop.mode=closed -n", "set shop.mode=closed shop.stock=256",
+                  "set shop.mode=closed totem.cluster_name=x", "set shop.mode=closed nodelist.node.nodeid=9", "create shop.new=1 shop.item[2].n=1",
+                  f"create shop.new=1 shop.{'n' * 256}=1", "create shop.mode=closed shop.new.n=1 totem.token=7", f"create shop{'.n' * 200}=1",
+                  f"load {lines}", f"load {node.cluster.dir}"):
+        done = ctl(*words.split())
+        refused = done.returncode == 1 and done.stderr.count("\n") == 1 and ctl("dump", "shop").stdout == before
+        checks.that(f"{words[:50]}: one line, and nothing changes", refused, done)
+    ctl("create", "shop.item[1].n=2", "shop.item[2].n=3")
+    done = ctl("delete", "shop.item[0]", "shop.item[1]", "shop.item[1].n")
+    checks.that("all paths of a deletion mean what was there before it", done.returncode == 0 and ctl("get", "shop.item").stdout == "shop.item.n=3\n", done)
+
+
+def round_trip(checks, node, ctl):
+    values = [("u8", "65"), ("i8", "-128"), ("u64", str(2**64 - 1)), ("dbl", "1e-7"), ("dbl", "inf"), ("flt", "0.1"), ("str", ""), ("str", " a\tb\nc\r"),
+              ("str", "C:\\dir\\x41"), ("str", "B\u00fcro\u202e=#"), ("bin", node.cluster.write("letter", "A")), ("bin", node.cluster.write("bytes", "\0\x05"))]
+    for number, (kind, value) in enumerate(values):
+        tool(node, "-s", "--", f"kept.key{number}", kind, value)
+    odd = ctl("create", "kept.empty", "kept.twin.n=1", "kept.twin[1].n=2", "kept.twin[2]", r"kept.a\x2Eb.c\x3Dd=1", r"kept.\&.\&=1", r"kept.e[1\x5D.\x00=1")
+    dump, flat = ctl("dump", "kept").stdout, tool(node, "-b", "kept.").stdout
+    shown = {"kept.key0=65", "kept.key1=-128", "kept.key3=1e-07", "kept.key5=0.1", r"kept.key8=C:\dir\x5Cx41", "kept.key10=A", "kept.twin[1].n=2"}
+    checks.that("a dump shows each value in its type", odd.returncode == 0 and shown <= set(dump.split("\n")), (odd, dump))
+    checks.that("also as JSON", len(json.loads(ctl("--json", "dump", "kept").stdout)) == len(values) + 7)
+    file = node.cluster.write("dump", dump)
+    for where, words in (("over other values", ["set", "kept.key0=1", "kept.key7=x", "kept.twin[1].n=0"]), ("into an empty tree", ["delete", "kept"])):
+        done = [ctl(*words), ctl("load", file)]
+        same = ctl("dump", "kept").stdout == dump and tool(node, "-b", "kept.").stdout == flat
+        checks.that(f"it loads back {where}", same and not any(one.returncode for one in done), (done, ctl("dump", "kept").stdout))
+    file, token = node.cluster.write("dump", ctl("dump").stdout), get(node, "totem.token")
+    done = [ctl("set", f"totem.token={int(token) + 500}"), ctl("load", file)]
+    checks.that("so does a dump of everything", not any(one.returncode for one in done) and get(node, "totem.token") == token, done)
 
 
 def main():

@@ -11,10 +11,11 @@
 #include <unordered_map>
 #include <utility>
 
+#include "libs/base/files.h"
 #include "libs/base/format.h"
 #include "libs/base/json.h"
 #include "libs/base/text.h"
-#include "tools/motetctl/confdb/confdb_tree.h"
+#include "tools/motetctl/confdb/changes.h"
 #include "tools/patience.h"
 
 namespace motet::ctl {
@@ -23,6 +24,7 @@ namespace {
 constexpr int kOk = 0, kNothing = 1;
 // Of a watch. The notice of a deletion has no handle, so paths pile up; after so many new ones all are noted afresh.
 constexpr std::size_t kNewPathsMax = 1 << 18;
+constexpr std::size_t kFileMax = std::size_t{256} << 20;
 
 class Run {
 public:
@@ -32,14 +34,11 @@ public:
         if (!connect(command_ == "watch")) return kNothing;
         int result = kOk;
         if (command_ == "dump") result = print(words_.empty() ? "" : words_[0], false);
-        else if (command_ == "load") result = load(words_[0]);
         else if (command_ == "watch") result = watch();
+        else if (command_ != "get") result = change();
         else
-            for (std::size_t i = 0; i < words_.size() && result == kOk; ++i) {
-                patience_.step();
-                result = command_ == "get" ? print(words_[i], true) : command_ == "delete" ? erase(words_[i]) : assign(words_[i], command_ == "create");
-            }
-        flush_json();
+            for (std::size_t i = 0; i < words_.size() && result == kOk; ++i) result = print(words_[i], true);
+        flush();
         patience_.step();
         confdb_finalize(handle_);
         return std::fflush(stdout) == 0 ? result : kNothing;
@@ -61,88 +60,65 @@ private:
         std::fprintf(stderr, "motetctl: confdb: %s: %s\n", printable(path).c_str(), why.c_str());
         return kNothing;
     }
-    int fail(const std::string& path, cs_error_t error) {
-        return fail(path, error == CS_ERR_ACCESS ? "cannot be changed at run time, or is not there" :
-                          error == CS_ERR_INVALID_PARAM ? "the value does not fit the type of the key" : cs_strerror(error));
-    }
 
     void show(const TreeKey& key) {
         patience_.step();
-        const std::string path = key.path + (key.path.empty() || key.name.empty() ? "" : ".") + key.name;
+        const std::string path = key.path(), text = key.value ? tree_text::text_of(*key.value) : "";
+        const std::string type = key.value ? std::string(tree_text::name_of(key.value->type)) : "object";
         if (!json_) {
-            std::printf(key.name.empty() ? "%s\n" : "%s=%s\n", printable(path).c_str(), printable(key.value).c_str());
+            std::printf(key.value ? "%s=%s\n" : "%s\n", printable(path).c_str(), text.c_str());
+            if (command_ == "dump" && type != "str") types_ += type_line(type, printable(path));
             return;
         }
         JsonWriter entry;
         entry.open('{').field("path", path);
-        if (!key.name.empty()) entry.field("type", key.type).key("value");
-        if (!key.name.empty()) key.quoted ? entry.value(key.value) : entry.literal(key.value);
+        if (key.value) {
+            // JSON has no number for inf and nan.
+            const bool number = key.value->type < tree_text::Type::text && !text.contains('n');
+            entry.field("type", type).key("value");
+            number ? entry.literal(text) : entry.value(text);
+        }
         entries_ += (entries_.empty() ? "" : ",\n ") + entry.close().str();
     }
-    void flush_json() {
+    void flush() {
         if (json_ && (command_ == "dump" || command_ == "get")) std::printf("[%s]\n", entries_.c_str());
+        std::fputs(types_.c_str(), stdout);
     }
 
     int print(const std::string& path, bool key_too) {
+        patience_.step();
         hdb_handle_t object = 0;
-        std::string name;
-        TreeKey key;
-        if (key_too && tree().find_key(path, object, name) && tree().read(object, split_last(path).first, name, key)) return show(key), kOk;
+        if (const auto key = key_too ? tree().find_key(path, object) : std::nullopt) return show(*key), kOk;
         if (!tree().find(path, object)) return fail(path, "there is no such object or key");
         tree().walk(object, path.ends_with('.') ? split_last(path).first : path, [this](const TreeKey& one) { show(one); });
-        return kOk;
+        return tree().has(OBJECT_PARENT_HANDLE) ? kOk : fail(command_, "the service is gone, so the output is incomplete");
     }
 
-    int assign(const std::string& word, bool create) {
-        const std::size_t equals = word.find('=');
-        const std::string path = word.substr(0, equals);
-        hdb_handle_t object = 0;
-        if (equals == std::string::npos) {
-            if (!create) return fail(word, "a value is needed: PATH=VALUE");
-            const cs_error_t made = tree().create(path, object);
-            return made == CS_OK ? kOk : fail(path, made);
-        }
-        const auto [above, name] = split_last(path);
-        if (name.empty()) return fail(path, "the path ends without a key");
-        if (create) {
-            if (const cs_error_t made = tree().create(above, object); made != CS_OK) return fail(above, made);
-        } else if (!tree().find(above, object)) {
-            return fail(above, "there is no such object; motetctl confdb create makes it");
-        }
-        const cs_error_t written = tree().write(object, name, word.substr(equals + 1));
-        return written == CS_OK ? kOk : fail(path, written);
+    Result<std::string> read_file(const std::string& name) {
+        patience_.rest();
+        const UniqueFd file(name == "-" ? dup(STDIN_FILENO) : open(name.c_str(), O_RDONLY | O_CLOEXEC));
+        Result<std::string> text = file ? read_at_most(file.get(), kFileMax + 1) : Error{std::strerror(errno)};
+        if (text && text->size() > kFileMax) text = Error{formatted("more than {} MiB; split it", kFileMax >> 20)};
+        return text;
     }
 
-    int erase(const std::string& path) {
-        hdb_handle_t object = 0;
-        std::string name;
-        cs_error_t error = CS_OK;
-        if (tree().find_key(path, object, name)) error = confdb_key_delete(handle_, object, name.data(), name.size(), "", 0);
-        else if (tree().find(path, object)) error = confdb_object_destroy(handle_, object);
-        else return fail(path, "there is no such object or key");
-        return error == CS_OK ? kOk : fail(path, error);
-    }
-
-    int load(const std::string& file_name) {
-        std::FILE* file = file_name == "-" ? stdin : std::fopen(file_name.c_str(), "r");
-        if (file == nullptr) return fail(file_name, std::strerror(errno));
-        char* line = nullptr;
-        std::size_t room = 0;
-        int result = kOk, number = 0;
-        for (ssize_t length; result == kOk && (length = getline(&line, &room, file)) >= 0;) {
-            ++number;
-            std::string text(line, static_cast<std::size_t>(length));
-            while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) text.pop_back();
-            text.erase(0, text.find_first_not_of(" \t"));
-            if (text.empty() || text[0] == '#') continue;
-            patience_.step();
-            result = text.find('=') == std::string::npos
-                         ? fail(formatted("{}:{}", file_name, number), "PATH=VALUE is needed")
-                         : assign(text, true);
+    int change() {
+        ConfdbChanges changes(handle_, patience_);
+        Status done = Done{};
+        if (command_ == "load") {
+            const Result<std::string> text = read_file(words_[0]);
+            if (!text) return fail(words_[0], text.error().text);
+            done = changes.load(words_[0], *text);
+        } else {
+            for (std::size_t i = 0; i < words_.size() && done; ++i)
+                done = command_ == "delete" ? changes.erase(words_[i]) : changes.assign(words_[i], command_ == "create");
         }
-        std::free(line);
-        if (file != stdin) std::fclose(file);
-        return result;
+        if (!done) done = Error{done.error().text + "; nothing was changed"};
+        if (done) done = changes.make();
+        if (!done) std::fprintf(stderr, "motetctl: confdb: %s\n", printable(done.error().text).c_str());
+        if (done && changes.left_out() != 0)
+            std::fprintf(stderr, "motetctl: confdb: %zu of the lines describe the running node, and were left out\n", changes.left_out());
+        return done ? kOk : kNothing;
     }
 
     int watch() {
@@ -151,7 +127,7 @@ private:
         for (std::size_t i = 0; i < words_.size(); ++i) {
             hdb_handle_t object = 0;
             if (!tree().find(words_[i], object)) return fail(words_[i], "there is no such object");
-            if (const cs_error_t error = confdb_track_changes(handle_, object, CONFDB_TRACK_DEPTH_RECURSIVE); error != CS_OK) return fail(words_[i], error);
+            if (const cs_error_t error = confdb_track_changes(handle_, object, CONFDB_TRACK_DEPTH_RECURSIVE); error != CS_OK) return fail(words_[i], cs_strerror(error));
         }
         note_paths();   // of objects that were made just before the tracks
         patience_.rest();
@@ -215,15 +191,15 @@ private:
         const std::string what = formatted("key_{}> ", kinds[type]), name(static_cast<const char*>(key), key_len);
         const bool has_value = type != OBJECT_KEY_DELETED;
         const std::string text = has_value ? watching->tree().text_of(object, name, std::string(static_cast<const char*>(value), value_len)) : "";
-        watching->notice(what.c_str(), (std::string("key_") + kinds[type]).c_str(), join(watching->path_of(object), name), text, has_value);
+        watching->notice(what.c_str(), (std::string("key_") + kinds[type]).c_str(), join_name(watching->path_of(object), name), text, has_value);
     }
     static void on_created(confdb_handle_t, hdb_handle_t object, hdb_handle_t parent, const void* name, size_t length) {
-        const std::string path = join(watching->path_of(parent), {static_cast<const char*>(name), length});
+        const std::string path = join_name(watching->path_of(parent), {static_cast<const char*>(name), length});
         watching->paths_[object] = path;
         watching->notice("object_created> ", "object_created", path, "", false);
     }
     static void on_deleted(confdb_handle_t, hdb_handle_t parent, const void* name, size_t length) {
-        watching->notice("object_deleted> ", "object_deleted", join(watching->path_of(parent), {static_cast<const char*>(name), length}), "", false);
+        watching->notice("object_deleted> ", "object_deleted", join_name(watching->path_of(parent), {static_cast<const char*>(name), length}), "", false);
     }
     static void on_reload(confdb_handle_t, confdb_reload_type_t) {}
 
@@ -233,7 +209,7 @@ private:
     const std::string command_;
     const std::vector<std::string> words_;
     const bool json_;
-    std::string entries_;
+    std::string entries_, types_;
     std::unordered_map<hdb_handle_t, std::string> paths_, earlier_paths_;
     std::size_t paths_noted_ = 0;
     Patience patience_{"motetctl", tools::Limit::kBrief_ms};

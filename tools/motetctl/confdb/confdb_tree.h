@@ -5,16 +5,20 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "tools/motetctl/confdb/text.h"
+
 namespace motet::ctl {
 
 struct TreeKey {
-    std::string path, name;      // of the object and the key, joined by a dot: path; empty name: an object without keys
-    std::string type, value;     // value as text
-    bool quoted = false;         // in JSON: text, not a number
+    std::string above, name;                 // the path of the object, and the bytes of the key's name
+    std::optional<tree_text::Value> value;   // nothing: `above` is an object with nothing in it
+
+    std::string path() const;
 };
 
 class ConfdbTree {
@@ -23,29 +27,31 @@ public:
 
     // The object; false: there is none.
     bool find(std::string_view path, hdb_handle_t& object) const;
-    // The object that has the key `name`, the last part of the path.
-    bool find_key(std::string_view path, hdb_handle_t& object, std::string& name) const;
+    // The key that the last part of the path names, and its object.
+    std::optional<TreeKey> find_key(std::string_view path, hdb_handle_t& object) const;
     // Objects along the path that are missing are made. CS_OK or what failed.
-    cs_error_t create(std::string_view path, hdb_handle_t& object) const;
-    // One key as text; false: there is none.
-    bool read(hdb_handle_t object, const std::string& path, const std::string& name, TreeKey& out) const;
+    cs_error_t create(std::string_view path, hdb_handle_t& object, std::optional<hdb_handle_t>& first_made) const;
+    // Also false when the service is gone, which ends a walk like its last key.
+    bool has(hdb_handle_t object) const;
+    std::optional<tree_text::Value> read(hdb_handle_t object, const std::string& name) const;
     // Everything below, objects in their order, each with its keys first.
     void walk(hdb_handle_t object, const std::string& path, const std::function<void(const TreeKey&)>& each) const;
-    // With their names, in their order.
+    // With their parts of a path, in their order.
     std::vector<std::pair<hdb_handle_t, std::string>> children(hdb_handle_t object) const;
     // The value of a notice as text. A notice has no type: that of the key is taken if the key is still there and the value fits it.
     std::string text_of(hdb_handle_t object, const std::string& name, const std::string& bytes) const;
     std::string path_of(hdb_handle_t object) const;   // ? stands for objects that are gone
-    // In the type of the key that is there, else as a string. CS_ERR_INVALID_PARAM: not a number of that type.
-    cs_error_t write(hdb_handle_t object, const std::string& name, const std::string& text) const;
+    cs_error_t write(hdb_handle_t object, const std::string& name, const tree_text::Value& value) const;
 
 private:
-    bool step(hdb_handle_t parent, std::string_view part, hdb_handle_t& child) const;
+    bool step(hdb_handle_t parent, const tree_text::Step& part, hdb_handle_t& child) const;
     confdb_handle_t handle_;
 };
 
 // "a.b.c" to the part before the last dot and the one behind it.
 std::pair<std::string, std::string> split_last(std::string_view path);
-std::string join(const std::string& path, std::string_view name);
+std::string join(const std::string& path, std::string_view part);
+// With the bytes of a name in the place of a part.
+std::string join_name(const std::string& path, std::string_view name);
 
 }  // namespace motet::ctl
