@@ -42,6 +42,7 @@ inline constexpr auto kTroubles = std::to_array<TroubleRow>({
     {"held-mounts", Gravity::warning, Rank::mounts, Commands::wait},
     {"not-quorate", Gravity::critical, Rank::quorum, Commands::wait},
     {"no-tie-breaker", Gravity::warning, Rank::news, Commands::wait},
+    {"locks-wait", Gravity::warning, Rank::backlog, Commands::ignore},
     {"binding-file", Gravity::warning, Rank::news, Commands::wait},
     {"node-absent", Gravity::warning, Rank::news, Commands::wait},
     {"node-unresolved", Gravity::warning, Rank::news, Commands::wait},

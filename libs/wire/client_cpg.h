@@ -76,8 +76,7 @@ struct Reply {
 // A place in the total order, for fencing tokens.
 struct PositionReply {
     std::uint64_t ring_seq = 0;     // of the last ring that clients were told
-    std::uint64_t holders = 0;      // joins of groups under kLockHolders since then; the same on all its members. A ring of
-                                    // one node does not count from 0
+    std::uint64_t holders = 0;      // joins of groups under kLockHolders since then; the same on all its members
 };
 // Of the lock's queue that the connection has joined.
 struct AbandonedReply {

@@ -65,7 +65,7 @@ struct Reply {
 struct LeaseReply {
     std::uint64_t ring_seq = 0;        // of the last ring that was synchronised
     std::uint32_t quorate = 0;
-    std::uint32_t reserved = 0;        // always 0
+    std::uint32_t peer_in_doubt = 0;   // it is quorate by two_node alone, and so may be the other node
     std::uint32_t age_ms = 0;          // for how long no node outside that ring can have been quorate; 0 during a synchronisation
     std::uint32_t left_ms = 0;         // unless leases are renewed
 };

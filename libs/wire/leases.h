@@ -32,9 +32,12 @@ struct LeaseTable {
     // The sequence of the ring in which this node, under sbd and without a majority of its own, has lost all peers. It is 0
     // again when the disk has taken a write.
     std::uint64_t disk_doubted_since = 0;
+    std::vector<NodeId> stopped = {};  // these have stopped in order, and have not been in a ring with this node since
 
-    MOTET_FIELDS(epoch, ringless, entries, pending, outside, device, bad_links, disk_doubted_since)
-    bool is_valid() const { return std::max({entries.size(), pending.size(), bad_links.size()}) <= kNodesMax; }
+    MOTET_FIELDS(epoch, ringless, entries, pending, outside, device, bad_links, disk_doubted_since, stopped)
+    bool is_valid() const {
+        return std::max({entries.size(), pending.size(), bad_links.size(), stopped.size()}) <= kNodesMax;
+    }
 };
 
 // Appends.

@@ -51,6 +51,7 @@ void Leases::begin_session(std::uint64_t session, Instant now) {
     const Instant until = now + quorum::binding(std::max(config_.timeout, stored_length_));
     for (auto& [node, peer] : peers_) {
         peer.session = 0;
+        peer.stopped = false;
         inherit(node, std::max(until, peer.granted.until()));
     }
 }
@@ -88,6 +89,8 @@ void Leases::on_session(NodeId from, std::uint64_t session) {
     Peer& peer = peers_.at(from);
     peer.session = session;
     peer.held.peer_restarted();
+    // The farewell of its last process may have come after the ring with this one.
+    if (peer.member()) peer.stopped = false;
 }
 
 void Leases::on_probe(const wire::Heartbeat& probe, bool usable, wire::Heartbeat& answer, Instant now) {
@@ -129,6 +132,7 @@ void Leases::vouch(wire::Heartbeat& answer, Instant now) const {
 
 // What a peer knows of the leases that others hold from this node.
 void Leases::take_news(const wire::Heartbeat& beat) {
+    if (beat.ended) peers_.at(beat.header.nodeid).stopped = true;
     if (const wire::Heartbeat::Ended ended{beat.header.nodeid, beat.session};
         beat.ended && std::ranges::count(ended_, ended) == 0) {
         if (ended_.size() == wire::Heartbeat::kEndedMax) ended_.pop_front();
@@ -170,9 +174,17 @@ void Leases::ring_formed(std::span<const NodeId> joined) {
     renewed_until_ = {};
     token_seen_ = kNever;
     passed_on_ms_ = 0;
-    for (const NodeId node : joined)
-        if (const auto found = peers_.find(node); found != peers_.end())
-            found->second.held.peer_joined(found->second.probes_sent + 1);
+    for (const NodeId node : joined) {
+        const auto found = peers_.find(node);
+        if (found == peers_.end()) continue;
+        found->second.held.peer_joined(found->second.probes_sent + 1);
+        found->second.stopped = false;
+    }
+}
+
+void Leases::on_leave(NodeId node) {
+    if (const auto found = peers_.find(node); found != peers_.end() && !found->second.takes_part)
+        found->second.stopped = true;
 }
 
 // A busy token comes many thousand times a second, so one look at the peers serves for half a round.
@@ -240,6 +252,7 @@ void Leases::publish(Instant now, bool to_be_confirmed) {
         const Instant until = peer.takes_part ? peer.held.counts_until() : running;
         if (peer.member() && until > now) table.entries.push_back({node, until});
         if (peer.member() && until <= now && peer.held.until() > now) table.pending.push_back({node, peer.held.until()});
+        if (peer.stopped && table.stopped.size() < kNodesMax) table.stopped.push_back(node);
     }
     // A witness that answers and does not vote is listed like a member whose lease does not count yet.
     if (witness_.counts(now))

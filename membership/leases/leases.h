@@ -85,6 +85,8 @@ public:
     // With none the node is in no ring, and drops its own vote too.
     void set_members(std::span<const NodeId> members, Instant now);
     void ring_formed(std::span<const NodeId> joined);
+    // Totem's word that a node stops. Of one that takes part in leases only the farewell counts, which says more.
+    void on_leave(NodeId node);
     // Renews what was granted to the members of that ring. `counts`: they do the same at their visits.
     void token_visits(std::span<const NodeId> ring, bool counts, wire::ShortestLease& shortest, Instant now);
     // Quorum is about to be decided for a ring of the members: all leases that they have granted count from now on.
@@ -148,7 +150,8 @@ private:
         GrantedLease granted;
         std::uint64_t session = 0, probes_sent = 0;
         bool takes_part = false;
-        bool shared = false;  // it has been a member at some moment since the last quorate count
+        bool shared = false;   // it has been a member at some moment since the last quorate count
+        bool stopped = false;  // as in wire::LeaseTable
     };
 
     Duration round() const { return config_.timeout / kRoundsPerLease; }

@@ -187,6 +187,7 @@ private:
     bool store_is_pending() override { return transport_.store_is_pending(); }
     std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(std::max({least, witness_.least_ring_seq(), least_ring_seq_})); }
     void token_visits(wire::Token& token, std::uint32_t stable) override;
+    void peer_leaves(NodeId node) override { leases_.on_leave(node); }
     bool may_merge(NodeId node) override;
     bool may_interrupt_sync(NodeId node) override { return held_.may_interrupt(node, now_); }
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }

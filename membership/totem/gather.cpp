@@ -212,6 +212,7 @@ void Core::on_join(ByteView frame) {
         ++counters_.dropped_state;
         return;
     }
+    if (join->leave()) out_->peer_leaves(from);
     const State before = state_;
     const std::uint64_t changes = changes_;
     process_join(from, join->leave(), proc, failed);

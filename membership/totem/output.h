@@ -61,6 +61,9 @@ public:
     // The token of an operational ring is here, and leaves with the `lease` that it has afterwards. All members have the frames up to `stable`.
     virtual void token_visits(wire::Token&, std::uint32_t /*stable*/) {}
 
+    // That node has said that it stops.
+    virtual void peer_leaves(NodeId) {}
+
     // Questions to whoever knows the links (membership/detector). With these answers the protocol is Corosync's.
     // Whether a node outside the ring is to be heard.
     virtual bool may_merge(NodeId) { return true; }

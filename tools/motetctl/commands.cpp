@@ -281,8 +281,9 @@ std::vector<Command> service_commands() {
          .example = "--nonblock backup -- /usr/local/bin/backup",
          .details =
              "COMMAND runs while this node holds the lock NAME, with the fencing token in $MOTET_LOCK_TOKEN. The exit "
-             "status is the command's, or 75 if it was ended because the lock may be lost.",
-         .options = {{"nonblock", "", "fail if the lock is held or the node has no quorum", {}, 'n'},
+             "status is the command's, or 75 if it was ended because the lock may be lost, or if what it had left running "
+             "was killed unasked.",
+         .options = {{"nonblock", "", "fail if the lock is held, or cannot be granted now", {}, 'n'},
                      {"timeout", "SECONDS", "wait at most so long", {}, 'w'},
                      {"conflict-exit-code",
                       "STATUS",

@@ -56,7 +56,7 @@ motetctl_SOURCES += tools/motetctl/lock/command.cpp tools/motetctl/lock/command.
 	tools/motetctl/lock/guard.cpp tools/motetctl/lock/guard.h \
 	tools/motetctl/lock/links.cpp tools/motetctl/lock/links.h \
 	tools/motetctl/lock/list.cpp tools/motetctl/lock/list.h \
-	tools/motetctl/lock/names.h tools/motetctl/lock/queue.h tools/motetctl/lock/rivals.h
+	tools/motetctl/lock/names.h tools/motetctl/lock/queue.h
 motetctl_SOURCES += tools/motetctl/rsm/command.cpp tools/motetctl/rsm/command.h
 motetctl_LDADD = libs/rsm/libcore.la $(witness_objects) -lcrypto tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
 motetctl_SOURCES += tools/motetctl/confdb/confdb.cpp tools/motetctl/confdb/confdb.h tools/motetctl/confdb/confdb_tree.cpp tools/motetctl/confdb/confdb_tree.h tools/patience.cpp tools/patience.h

@@ -18,14 +18,6 @@ std::vector<NodeId> sorted_copy(std::span<const NodeId> nodes) {
     return result;
 }
 
-// The halves of a split pair take the same ring sequence, so a node that is alone counts its locks' holders from a number of
-// its own. Fibonacci hashing keeps those numbers far apart, and leaves 2^31 for the count. All members of a larger ring
-// count from 0.
-std::uint64_t first_lock_count(const std::vector<NodeId>& members) {
-    constexpr std::uint64_t kRange = std::uint64_t{1} << 31, kGoldenSection = 1327217885;
-    return members.size() == 1 ? members.front() * kGoldenSection % kRange : 0;
-}
-
 }  // namespace
 
 void State::on_init(Round round, RingId ring, std::span<const NodeId> members, std::span<const NodeId> continuing) {
@@ -95,7 +87,7 @@ void State::on_activate(Round round, Output& out) {
     announce_arrivals(out);
     announce_deaths(out);
     announced_ring_ = ring_;
-    lock_holders_ = first_lock_count(members_);
+    lock_holders_ = 0;
     announced_members_ = members_;
     step_ = Step::none;
     listed_.clear();

@@ -24,6 +24,13 @@ OwnFile read(const config::Snapshot& config) {
 
 QuorumEngine::QuorumEngine(const worker::Settings& settings, worker::Host& host) : host_(host), core_(settings.self, read(settings.config)), born_with_(settings.config) {}
 
+// A farewell can come long after the ring, and the commands under that node's locks have only just been told to end.
+void QuorumEngine::on_leases(const wire::LeaseTable& table) {
+    const bool doubted = core_.peer_in_doubt();
+    core_.on_leases(table, *this);
+    if (doubted && !core_.peer_in_doubt()) quorate_since_ = loop::monotonic_now();
+}
+
 void QuorumEngine::on_init(const feed::Init& init) {
     core_.on_init(init.service, init.round, init.ring, init.members, init.continuing);
 }

@@ -12,7 +12,7 @@ public:
     QuorumEngine(const worker::Settings& settings, worker::Host& host);
 
     void on_sync_started() override { synchronised_ = false; }
-    void on_leases(const wire::LeaseTable& table) override { core_.on_leases(table, *this); }
+    void on_leases(const wire::LeaseTable& table) override;
     Instant expires() const override { return core_.expires(); }
     wire::QuorumState quorum_state() const override { return core_.state(); }
     Threshold votes_needed() const override { return core_.votes_needed(); }

@@ -14,7 +14,7 @@ from pathlib import Path
 
 sys.path[0] += "/.."
 from harness import TOP, Checks, Cluster, alive, binary, tree, wait_for
-from harness.processes import name_of
+from harness.processes import name_of, signal_all
 
 MEMBER, READER = 60001, 60002
 CONFIG = f"""quorum: {{provider: corosync_votequorum}}
@@ -172,7 +172,25 @@ def nothing_outlives():
     cluster.wait_members(3, seconds=60)
 
 
+def killed_by_name():
+    """Nothing is traced, as for a user or under a filter of system calls. The child redirects the low descriptors, as scripts do."""
+    go_on = Path(cluster.write("go-on", ""))
+    child = f"exec 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&-; note holds; for i in $(seq 3000); do [ -s {go_on} ] || sleep 0.02; done; note late"
+    holder = holding(3, f"({child}) >/dev/null 2>&1; true", "--untraced", user=MEMBER if IS_ROOT else None)
+    ours = [pid for pid in tree(holder.pid) if name_of(pid) == "motetctl"]
+    for number in (signal.SIGSTOP, signal.SIGKILL):
+        signal_all(ours, number)
+    wait_for("the list to show the child alone", lambda: listed() == {"job": [[3], []]} and not any(map(alive, ours)), 20)
+    refused = [ended(lock(1, "note wrong", "-E", 9, *options)) for options in (["-w", 2], ["-n"])]
+    checks.that("a child keeps the lock after a kill by name", refused == [(9, "")] * 2 and noted()[-1][0] == "holds", refused)
+    waiter = lock(2, "note follows")
+    go_on.write_text("now")
+    followed = ended(waiter)[0] == 0 and [word for word, _, _ in noted()[-2:]] == ["late", "follows"]
+    checks.that("and the next follows when it has ended", followed and in_turn(), noted()[-3:])
+
+
 def left_running():
+    overrun = cluster.node(2).client("motetctl", "lock", "backup", "--", "sh", "-c", "sleep 60 & exit 0")
     holder = holding(1, "(sleep 0.5; note late) & note ends; exit 3")
     statuses = [ended(lock(2, "note follows")), ended(holder)]
     finished = statuses == [(0, ""), (3, "")] and [word for word, _, _ in noted()[-3:]] == ["ends", "late", "follows"]
@@ -210,6 +228,8 @@ def left_running():
     cluster.node(3).resume()
     cluster.wait_members(3, seconds=60)
     checks.that("a lock that is lost meanwhile is no success", status == 75 and "may have been lost" in complaint, (status, complaint))
+    status, complaint = ended(overrun)
+    checks.that("nor is a kill that nobody has asked for", status == 75 and "killed what the command" in complaint, (status, complaint))
 
 
 def roles():
@@ -251,6 +271,7 @@ with Cluster(3, extra=CONFIG) as cluster:
     one_at_a_time()
     like_flock()
     nothing_outlives()
+    killed_by_name()
     left_running()
     if IS_ROOT:
         roles()

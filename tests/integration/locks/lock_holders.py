@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A lock has one holder when the holder's node is stopped in order, whichever process of the engine is slow. The halves of a pair with
-two_node have different tokens, and the lower one ends when they meet."""
+"""A lock has one holder when the holder's node is stopped in order, whichever process of the engine is slow. Half of a pair with
+two_node keeps its locks, and grants none until it knows that the other half is off."""
 
 import signal
 import sys
@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, binary, freeze, tree, wait_for
+from harness import Checks, Cluster, binary, freeze, has_corosync, has_knet, tree, wait_for
 from harness.processes import signal_all
 
 SLOW = ("motet-sam", "motet-quorum", "motet-cpg", "motet-membership")
@@ -85,23 +85,50 @@ def rights_taken_away():
     checks.that("a user loses the right to lock: the old command has ended before the next begins", in_turn, noted()[-9:])
 
 
+def doubts(node):
+    """Whether --nonblock says that the peer is in doubt. Health has to agree."""
+    tried = node.ctl("lock", "-n", "-E", 0, "free", "--", "echo", "ran", timeout=60)
+    refused = tried.returncode == 1 and tried.stderr.count("\n") == 1 and "corosync-quorumtool -e 1" in tried.stderr
+    wait_for("Health to agree", lambda: ("locks-wait" in node.report("health")["health"]["trouble_names"]) == refused, 10, lambda: tried)
+    return refused if refused != (tried.stdout == "ran\n") else tried
+
+
 def split_pair():
+    first, second = cluster.nodes
+    notes.write_text("")
+    holder = lock(first, ["job"], "note old; exec sleep 100")
+    wait_for("the holder", noted, 30)
+    waiter = lock(second, ["job"], "note new")
+    wait_for("the waiter", lambda: "waits" in first.ctl("lock", "--list").stdout, 30)
     cluster.sh("isolate", 2)
     cluster.wait_members(1)
-    holders = [lock(node, ["job"], "echo $MOTET_LOCK_TOKEN; exec sleep 100") for node in cluster.nodes]
-    tokens = [int(holder.stdout.readline()) for holder in holders]
-    checks.that("the halves of a pair have different tokens", tokens[0] != tokens[1] and max(tokens) < 1 << 64, tokens)
-    lower, higher = holders if tokens[0] < tokens[1] else holders[::-1]
-    waiter = lock(cluster.node(1), ["job"], "echo $MOTET_LOCK_TOKEN")
+    said = waiter.stderr.readline()
+    checks.that("the waiter of a split pair says what ends its wait", "corosync-quorumtool -e 1" in said, said)
+    found = [doubts(first), doubts(second)]
+    checks.that("neither half grants a lock, and both say so", found == [True, True] and noted() == ["old"], (found, noted()))
+    checks.steady("the holder goes on", holder.poll() is None)
     cluster.sh("heal", 2)
-    complaint = lower.communicate(timeout=60)[1]
-    checks.that("the lower one ends when they meet", lower.returncode == 75 and "higher token" in complaint, complaint)
     cluster.wait_members(2)
-    taken = cluster.node(2).ctl("lock", "--timeout", 1.5, "job", "true").returncode == 1
-    checks.steady("the higher one keeps the lock", taken and higher.poll() is None and waiter.poll() is None)
-    signal_all(tree(higher.pid)[-1:], signal.SIGTERM)  # the command
-    token = waiter.communicate(timeout=60)[0]
-    checks.that("the next token is above both", int(token) > max(tokens), (token, tokens))
+    checks.that("locks are granted when the halves meet", doubts(second) is False and noted() == ["old"], noted())
+    signal_all(tree(holder.pid)[-1:], signal.SIGTERM)  # the command
+    checks.that("and the waiter follows the holder", waiter.wait(60) == 0 and noted() == ["old", "new"], noted())
+
+
+def peer_is_off():
+    first, second = cluster.nodes
+    second.stop()
+    first.wait_members(1)
+    found = doubts(first)
+    checks.that(f"a peer of the kind '{cluster.kinds[1]}' that has stopped in order holds up no lock", found is False, found)
+    for round_ in ("it crashes", "it crashes again"):
+        second.start()
+        first.wait_members(2)
+        second.kill()
+        first.wait_members(1)
+        found = [doubts(first)]
+        cluster.must(1, binary("corosync-quorumtool"), "-e", 1)
+        found.append(doubts(first))
+        checks.that(f"{round_}: locks wait until an administrator says that it is off", found == [True, False], found)
 
 
 with Cluster(3, extra="quorum: {provider: corosync_votequorum}\n" + ITS_RIGHTS, token=2000) as cluster:
@@ -111,5 +138,12 @@ with Cluster(3, extra="quorum: {provider: corosync_votequorum}\n" + ITS_RIGHTS, 
     for name in SLOW:
         stop_in_order(name)
 with Cluster("mm", token=1000, token_coefficient=0, quorum="two_node: 1") as cluster:
+    notes = Path(cluster.write("notes", ""))
     split_pair()
+    peer_is_off()
+if has_corosync() and has_knet():
+    with Cluster("mc", token=1000, token_coefficient=0, quorum="two_node: 1") as cluster:
+        peer_is_off()
+else:
+    print("skip - a pair with Corosync: needs corosync and libknet")
 checks.end()

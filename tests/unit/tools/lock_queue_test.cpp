@@ -3,7 +3,6 @@
 
 #include "tools/motetctl/lock/names.h"
 #include "tools/motetctl/lock/queue.h"
-#include "tools/motetctl/lock/rivals.h"
 
 namespace motet::ctl::lock {
 namespace {
@@ -81,33 +80,13 @@ TEST(LockQueue, TheLeaseMustBeGood) {
     EXPECT_EQ(with([](Lease& lease) { lease.until = kNow; }), Turn::settling);
 }
 
-Rivals meeting(Process self, const char* token, Process other) {
-    Rivals rivals(self, token);
-    rivals.on_view({{self, other}, {}, {{other, false}}});
-    return rivals;
-}
-
-TEST(LockRivals, OfTwoThatMeetExactlyTheLowerEnds) {
-    for (const auto& [lower, higher] : {std::pair{"41", "42"}, {"99", "100"}, {"7", "7"}}) {
-        Rivals loser = meeting(kSelf, lower, kEarlier), winner = meeting(kEarlier, higher, kSelf);
-        for (Rivals* each : {&loser, &winner}) {
-            EXPECT_TRUE(each->take_duty_to_tell());
-            EXPECT_FALSE(each->take_duty_to_tell());
-            EXPECT_FALSE(each->outranked());
-            each->on_token(kSelf, lower);
-            each->on_token(kEarlier, higher);
-        }
-        EXPECT_TRUE(loser.outranked()) << lower;
-        EXPECT_FALSE(winner.outranked()) << higher;
-    }
-}
-
-TEST(LockRivals, OneThatJoinsByItselfEndsNobody) {
-    Rivals rivals = meeting(kSelf, "5", kLater);
-    rivals.on_view({{kSelf}, {{kLater, false}}, {}});
-    rivals.on_view({{kLater, kSelf}, {}, {{kLater, true}}});
-    rivals.on_token(kLater, "6");
-    EXPECT_FALSE(rivals.outranked());
+TEST(LockQueue, NothingIsGrantedWhileThePeerMayHoldIt) {
+    Lease lease = kGood;
+    lease.peer_in_doubt = true;
+    EXPECT_EQ(joined_behind({}).turn(lease, kNow), Turn::peer_in_doubt);
+    EXPECT_EQ(joined_behind({kEarlier}).turn(lease, kNow), Turn::peer_in_doubt);
+    lease.since = kNow - kEnding;
+    EXPECT_EQ(joined_behind({}).turn(lease, kNow), Turn::settling) << "its farewell may still come";
 }
 
 TEST(LockNames, LongOnesFitAGroupAndStayApart) {

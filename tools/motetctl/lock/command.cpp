@@ -2,6 +2,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -41,6 +42,9 @@ std::string why(cs_error_t error, const std::string& runtime_dir) {
 
 std::string why(Turn turn) {
     if (turn == Turn::no_quorum) return "this node has no quorum; see motetctl quorum";
+    if (turn == Turn::peer_in_doubt)
+        return "the other node of the pair may still run, and hold the lock; locks are granted again when it is back, or, "
+               "if it is off, after corosync-quorumtool -e 1 (the votes of this node)";
     return "the ring is being formed, or is so new that a lost node may still hold the lock";
 }
 
@@ -50,7 +54,8 @@ int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runt
     const Instant deadline = waiting.timeout ? begun + *waiting.timeout : kNever;
     const bool nonblock = waiting.timeout == Duration{};
     std::optional<Contender> contender;
-    bool has_answered = false, said = false;
+    bool has_answered = false;
+    std::set<std::string> said;
     while (true) {
         if (!contender) contender.emplace(job.name, waiting.patience);
         Turn turn = Turn::settling;
@@ -68,7 +73,7 @@ int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runt
         const Instant now = boot_time();
         if (taken) begun = now;
         const bool gives_up = now >= deadline && !(nonblock && settles);
-        if (!gives_up && now - begun > kSayAfter && !std::exchange(said, true)) say("waiting: " + reason);
+        if (!gives_up && now - begun > kSayAfter && said.insert(reason).second) say("waiting: " + reason);
 
         const bool anew = result != CS_OK || turn == Turn::join_anew;
         const Instant wake = std::min(now + (settles ? kSettle : kLookAgain), nonblock ? kNever : deadline);
@@ -136,6 +141,7 @@ int run(const Invocation& invocation) {
                   .lease = duration_of(lease),
                   .at_least = duration_of(at_least),
                   .linger = lingers_forever ? std::nullopt : std::optional(duration_of(linger)),
+                  .linger_is_chosen = given.has("linger"),
                   .trace = !given.has("untraced")};
     return wait_and_run(job, waiting, runtime_dir);
 }

@@ -60,21 +60,32 @@ cs_error_t Contender::look(Turn& turn, Instant limit) {
 }
 
 // The join of the holders' group is counted by every node, so the count behind it is above that of each earlier holder.
+// A member of that group who is not in the queue is a job that has outlived its motetctl. It reads no events, so nobody
+// joins beside it.
 cs_error_t Contender::take(Turn& turn, Instant limit) {
     turn = Turn::settling;
-    if (holder_link_.fd() < 0) {
-        cs_error_t result = holder_link_.open(limit);
-        if (result == CS_OK) result = holder_link_.join(group_of(cpg::kLockHolders, name_), limit);
+    const std::string holders = group_of(cpg::kLockHolders, name_);
+    const bool joins = holder_link_.fd() >= 0;
+    cs_error_t result = joins ? holder_link_.read(nullptr) : CS_OK;
+    if (result != CS_OK || (joins && !holder_link_.has_joined())) return result;
+    std::uint32_t members = 0;
+    result = queue_link_.count_members(holders, members, limit);
+    if (result != CS_OK) return result;
+    if (members > (joins ? 1U : 0U)) {
+        turn = Turn::taken;
+        holder_link_ = {};
+        return CS_OK;
+    }
+    if (!joins) {
+        result = holder_link_.open(limit);
+        if (result == CS_OK) result = holder_link_.join(holders, limit);
         if (result != CS_OK) holder_link_ = {};
         return result == CS_ERR_TRY_AGAIN ? CS_OK : result;
     }
-    cs_error_t result = holder_link_.read(nullptr);
-    if (result != CS_OK || !holder_link_.has_joined()) return result;
     GroupLink::Position position;
     result = holder_link_.position(position, limit);
     if (result != CS_OK || position.ring != lease_.ring) return result;
     token_ = token_at(position);
-    rivals_.emplace(holder_link_.self(), token_);
     turn = Turn::ours;
     return CS_OK;
 }
@@ -83,11 +94,8 @@ cs_error_t Contender::keep() {
     bool lost = false;
     cs_error_t result = quorum_link_.read(lost);
     if (result == CS_OK) result = queue_link_.read(nullptr);
-    if (result == CS_OK) result = holder_link_.read(nullptr, &*rivals_);
-    if (result != CS_OK) return result;
-    if (lost || !lease_.quorate) return CS_ERR_NOT_EXIST;
-    if (rivals_->outranked()) return CS_ERR_EXIST;
-    return rivals_->take_duty_to_tell() ? holder_link_.send(token_) : CS_OK;
+    if (result == CS_OK) result = holder_link_.read(nullptr);
+    return result == CS_OK && (lost || !lease_.quorate) ? CS_ERR_NOT_EXIST : result;
 }
 
 void Contender::leave() {

@@ -20,9 +20,11 @@ public:
     // Asks for a later until(), which counts once keep() has succeeded behind it: quorum that was lost and has come back is
     // no renewal. After CS_ERR_TIMEOUT the next call goes on waiting for the same answer.
     cs_error_t renew(Instant limit) { return quorum_link_.lease(lease_, limit); }
-    // Does not wait. An error if the lock may be lost: CS_ERR_NOT_EXIST for lack of quorum, CS_ERR_EXIST for a holder with
-    // a higher token.
+    // Does not wait. An error if the lock may be lost: CS_ERR_NOT_EXIST for lack of quorum.
     cs_error_t keep();
+    // Until leave(), the lock stays taken while any process has this open. It is only the doorbell of a connection, whose
+    // requests go through memory that a program does not inherit.
+    int anchor() const { return holder_link_.fd(); }
 
     // Without this the next in the queue waits for kGrace.
     void leave();
@@ -38,7 +40,6 @@ private:
     GroupLink queue_link_, holder_link_;
     QuorumLink quorum_link_;
     std::optional<Queue> queue_;
-    std::optional<Rivals> rivals_;  // from Turn::ours on
     bool queued_ = false;
     Lease lease_;
 };

@@ -122,9 +122,11 @@ void kill_descendants() {
     }
 }
 
-std::optional<Command> Command::start(const std::vector<std::string>& words, const sigset_t& mask, bool trace) {
+std::optional<Command> Command::start(const std::vector<std::string>& words, const sigset_t& mask, bool trace, int passed) {
+    constexpr int kAboveScripts = 10;  // a shell script redirects 0 to 9 as it likes
+    const UniqueFd inherited(fcntl(passed, F_DUPFD, kAboveScripts));
     int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0) return std::nullopt;
+    if (!inherited || pipe2(ends, O_CLOEXEC) != 0) return std::nullopt;
     const UniqueFd waits(ends[0]);
     UniqueFd go(ends[1]);
     Command command;

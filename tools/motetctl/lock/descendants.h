@@ -21,8 +21,9 @@ void kill_descendants();
 class Command {
 public:
     // `mask`: its blocked signals. With `trace`, where that is permitted, the kernel kills all descendants when this
-    // process ends; otherwise only the first one.
-    static std::optional<Command> start(const std::vector<std::string>& words, const sigset_t& mask, bool trace);
+    // process ends; otherwise only the first one. It inherits the descriptor `passed`, under another number.
+    static std::optional<Command> start(const std::vector<std::string>& words, const sigset_t& mask, bool trace,
+                                        int passed);
 
     // To be called after each SIGCHLD. False: no descendant is left.
     bool reap();

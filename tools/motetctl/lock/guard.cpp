@@ -22,7 +22,7 @@ constexpr int kEnd = SIGUSR1, kRelease = SIGUSR2;
 int lost(const Job& job, const char* why) {
     std::fprintf(stderr, "motetctl: lock: %s may have been lost, as %s; the command was ended\n",
                  printable(job.name).c_str(), why);
-    return kLockLost;
+    return kCutShort;
 }
 
 // The kernel kills this process at a given time, also if it is stopped or waits.
@@ -45,7 +45,6 @@ private:
 
 const char* why_lost(cs_error_t error) {
     if (error == CS_ERR_NOT_EXIST) return "the node has no quorum";
-    if (error == CS_ERR_EXIST) return "the other side of a split has a holder with a higher token";
     return error == CS_ERR_TIMEOUT ? "the node does not answer" : "the connection to the node has ended";
 }
 
@@ -57,7 +56,7 @@ public:
     int run() {
         if (timer_.create()) {
             extend(boot_time());
-            command_ = Command::start(job_.command, signals_.original_mask(), job_.trace);
+            command_ = Command::start(job_.command, signals_.original_mask(), job_.trace, contender_.anchor());
         }
         if (!command_) return std::fputs("motetctl: lock: no process can be started\n", stderr), kFailed;
         setsid();
@@ -73,7 +72,8 @@ public:
                          "motetctl: lock: %s: killed what the command had started: %s. Its output may be incomplete; see "
                          "--linger\n",
                          printable(job_.name).c_str(), cut_off_.c_str());
-        return command_->status().value_or(kFailed);
+        const int status = command_->status().value_or(kFailed);
+        return status == 0 && killed_unasked_ && !cut_off_.empty() ? kCutShort : status;
     }
 
 private:
@@ -85,10 +85,12 @@ private:
         if (ended_at_ != kNever && linger_) kill_at_ = std::min(kill_at_, ended_at_ + *linger_);
         const bool kills = running_ && boot_time() >= kill_at_;
         if (kills) send(SIGKILL);
+        killed_unasked_ = killed_unasked_ || (kills && !asked_to_end_ && !job_.linger_is_chosen);
         const Instant next = !running_ ? release_at_ : kills ? boot_time() + kLook : kill_at_;
         bool key = false;
         const int signal = signals_.wait(held_ ? contender_.descriptors() : std::vector<int>{},
                                          std::min(next, held_ ? renew_at_ : kNever), &key);
+        asked_to_end_ = asked_to_end_ || (signal != 0 && signal != SIGTSTP);
         if (signal == kRelease) hurry(job_.lease / 5);
         if (signal != 0 && signal != kRelease && signal != SIGTSTP && !key) end(job_.lease / 5);
         if (held_) keep();
@@ -150,7 +152,7 @@ private:
     Instant ended_at_ = kNever;  // of the first process
     Instant kill_at_ = kNever;
     bool running_ = true;  // some descendant is left
-    bool held_ = true, warned_ = false;
+    bool held_ = true, warned_ = false, asked_to_end_ = false, killed_unasked_ = false;
     // The other processes: when the first ended, when they were signalled with it, and when they were signalled after it.
     std::string left_running_, warned_beside_, cut_off_;
     const char* why_lost_ = nullptr;  // set only if a descendant still ran then

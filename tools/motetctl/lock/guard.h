@@ -2,7 +2,8 @@
 //
 // Two processes do that. The guard is the command's parent and keeps the lock. It has a session of its own, so that
 // it goes on when the terminal stops the job. The process that the user has started waits for the guard. Both hold the
-// connections open, and each ends the command if the other one dies, so the lock is not free before that is done.
+// connections open, and each ends the command if the other one dies, so the lock is not free before that is done. If both
+// die at once, the descriptor that the command has inherited keeps the lock taken.
 #pragma once
 #include <csignal>
 
@@ -11,7 +12,7 @@
 
 namespace motet::ctl::lock {
 
-inline constexpr int kFailed = 1, kLockLost = 75;  // exit statuses; the latter is EX_TEMPFAIL
+inline constexpr int kFailed = 1, kCutShort = 75;  // exit statuses; the latter is EX_TEMPFAIL
 
 // Those that end or stop motetctl lock, and SIGCHLD, are blocked and come through a descriptor.
 class Signals {
@@ -35,6 +36,7 @@ struct Job {
     Duration lease = seconds(20);    // how long one answer of the node counts at most
     Duration at_least;               // for which the lock is kept
     std::optional<Duration> linger;  // for what the command's first process leaves running; nothing: no limit
+    bool linger_is_chosen = false;   // by the caller, who has thus asked for the kill at its end
     bool trace = true;
 };
 

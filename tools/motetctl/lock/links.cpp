@@ -131,27 +131,13 @@ cs_error_t GroupLink::leave(Instant limit) {
     return ask(cpg::Request::leave, cpg::LeaveRequest{self_.pid, name_of(group_)}, reply, limit);
 }
 
-cs_error_t GroupLink::send(std::string_view text) {
-    Bytes request;
-    Writer to(request);
-    to.u32(0);  // MulticastRequest
-    to.u32(static_cast<std::uint32_t>(text.size()));
-    to.bytes(as_bytes(text));
-    return post(static_cast<std::uint16_t>(cpg::Request::multicast), request);
-}
-
-cs_error_t GroupLink::read(Queue* queue, Rivals* rivals) {
+cs_error_t GroupLink::read(Queue* queue) {
     return drain([&](std::uint16_t type, ByteView event) {
         if (static_cast<cpg::Event>(type) == cpg::Event::confchg) {
             View view;
             if (!read_view(event, view)) return false;
             joined_ = true;
             if (queue != nullptr) queue->on_view(view);
-            if (rivals != nullptr) rivals->on_view(view);
-        } else if (static_cast<cpg::Event>(type) == cpg::Event::deliver) {
-            cpg::DeliverEvent message;
-            if (!take(event, message)) return false;
-            if (rivals != nullptr) rivals->on_token({message.nodeid, message.pid}, as_text(event));
         } else if (static_cast<cpg::Event>(type) == cpg::Event::totem_confchg) {
             cpg::TotemEvent ring;
             if (!take(event, ring)) return false;
@@ -171,6 +157,12 @@ cs_error_t GroupLink::position(Position& out, Instant limit) {
     const auto age_ms = static_cast<std::int64_t>(std::min<std::uint64_t>(abandoned.age_ms, INT32_MAX));
     out = {said.ring_seq, said.holders, boot_time() - milliseconds(age_ms)};
     return CS_OK;
+}
+
+cs_error_t GroupLink::count_members(const std::string& group, std::uint32_t& out, Instant limit) {
+    Bytes reply;
+    const cs_error_t result = ask(cpg::Request::membership, cpg::NameRequest{name_of(group)}, reply, limit);
+    return front(result, reply, out);
 }
 
 cs_error_t GroupLink::all_groups(std::vector<Membership>& out, Instant limit) {
@@ -209,6 +201,7 @@ cs_error_t QuorumLink::lease(Lease& out, Instant limit) {
     asked_ = result == CS_ERR_TIMEOUT ? std::optional(asked) : std::nullopt;
     if ((result = front(result, reply, said)) != CS_OK) return result;
     out = {.quorate = said.quorate != 0,
+           .peer_in_doubt = said.peer_in_doubt != 0,
            .ring = said.ring_seq,
            .since = boot_time() - milliseconds(said.age_ms),
            .until = asked + milliseconds(said.left_ms)};

@@ -9,7 +9,6 @@
 
 #include "libs/ipc/client_link.h"
 #include "tools/motetctl/lock/queue.h"
-#include "tools/motetctl/lock/rivals.h"
 
 namespace motet::ctl::lock {
 
@@ -55,12 +54,12 @@ public:
     Process self() const { return self_; }
     cs_error_t join(const std::string& group, Instant limit);
     cs_error_t leave(Instant limit);
-    cs_error_t send(std::string_view text);
-    // Events that neither of these takes are dropped.
-    cs_error_t read(Queue* queue, Rivals* rivals = nullptr);
+    // Without a queue the events are dropped.
+    cs_error_t read(Queue* queue);
     bool has_joined() const { return joined_; }
 
     cs_error_t position(Position& out, Instant limit);
+    cs_error_t count_members(const std::string& group, std::uint32_t& out, Instant limit);
     cs_error_t all_groups(std::vector<Membership>& out, Instant limit);
 
 private:

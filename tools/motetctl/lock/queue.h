@@ -36,14 +36,16 @@ struct View {
 // What the quorum service says.
 struct Lease {
     bool quorate = false;
-    std::uint64_t ring = 0;  // its sequence
-    Instant since, until;    // of quorum in that ring; `until` unless it is renewed
+    bool peer_in_doubt = false;  // the other half of a pair may be quorate too, and keeps its locks
+    std::uint64_t ring = 0;      // its sequence
+    Instant since, until;        // of quorum in that ring; `until` unless it is renewed
 };
 
 enum class Turn : std::uint8_t {
     settling,  // ends by itself: the ring is being formed, or kGrace is not over
     taken,     // others come first
     no_quorum,
+    peer_in_doubt,
     join_anew,  // rings have merged, and their queues have no common order
     ours,
 };
@@ -74,6 +76,8 @@ public:
     Turn turn(const Lease& lease, Instant now) const {
         if (merged_) return Turn::join_anew;
         if (!lease.quorate) return Turn::no_quorum;
+        // In a ring's first moments the peer's farewell may still be on its way.
+        if (lease.peer_in_doubt && now >= lease.since + kGrace) return Turn::peer_in_doubt;
         if (ahead_ && !ahead_->empty()) return Turn::taken;
         if (!ahead_ || lease.ring != ring_ || now < lease.since + kGrace) return Turn::settling;
         return now >= lease.until || !abandoned_ || now < *abandoned_ + kGrace ? Turn::settling : Turn::ours;

@@ -116,7 +116,7 @@ void Core::on_lease_request(ConnId conn, std::uint64_t request, Instant since, I
     Instant until = quorate() && look_ != Look::extended ? std::min({rule().provider == Provider::none ? kNever : quorate_until(), own_lease_ends(), now + timeout_}) : now;
     if (votes_.device_lags()) until = std::min(until, device_current + rule().device_sync_timeout);
     const client::Reply ok{kOk};
-    const client::LeaseReply lease{settled_ring_.seq, quorate(), 0, ms(now - since), ms(until - now)};
+    const client::LeaseReply lease{settled_ring_.seq, quorate(), peer_in_doubt(), ms(now - since), ms(until - now)};
     const ByteView pieces[] = {bytes_of(ok), bytes_of(lease)};
     out.reply(conn, request, pieces);
 }
@@ -272,7 +272,12 @@ void Core::vote_request(ConnId conn, client::Request type, std::uint64_t request
     if (type == client::Request::device_register || type == client::Request::device_poll) clients_[conn].device = true;
     switch (type) {
         case client::Request::info: return read(payload, number) ? send_info(conn, request, number) : refuse();
-        case client::Request::set_expected: return read(payload, number) ? say(votes_.set_expected(number, *this)) : refuse();
+        case client::Request::set_expected: {
+            if (!read(payload, number)) return refuse();
+            const Refusal refusal = votes_.set_expected(number, *this);
+            if (refusal == Refusal::ok) peer_given_up_ = votes_.members().size() == 1 && number == votes_.total_votes();
+            return say(refusal);
+        }
         case client::Request::set_votes: return read(payload, two) ? say(votes_.set_votes(two[0], two[1], *this)) : refuse();
         case client::Request::cancel_wait_for_all: Voting::cancel_wait_for_all(*this); return say(Refusal::ok);
         case client::Request::device_register: {

@@ -52,6 +52,7 @@ void Core::on_init(std::uint32_t service, Round, RingId ring, std::span<const No
                    std::span<const NodeId> continuing) {
     if (service == kQuorumService) {
         ring_ = ring;
+        if (members.size() > 1) peer_given_up_ = false;
         members_.assign(members.begin(), members.end());
         joined_.clear();
         left_.clear();

@@ -69,6 +69,8 @@ public:
     void on_disconnect(ConnId conn);
 
     bool quorate() const { return votes_.quorate() && !lapsed_; }
+    // The node is alone under two_node, and nothing tells it that the other one is off.
+    bool peer_in_doubt() const;
     Reason reason() const;
     wire::QuorumState state() const { return {leases_.epoch, quorate(), lapsed_, stalled_}; }
     // Also while this node's own leases do not suffice, as the other members' may.
@@ -199,13 +201,14 @@ private:
     Round vote_round_ = 0;
     bool in_step_ = false;                // votequorum's own step of a synchronisation is open
     bool synchronised_ = false;           // once
+    bool peer_given_up_ = false;          // an administrator has said that only this node is expected; until it has company
     bool all_motet_ = true, warned_wide_ = false;
     std::uint64_t dropped_ = 0;
 
     // What a successor of this process has to know.
     MOTET_FIELDS(timeout_, votes_, comparison_, clients_, pending_, held_poll_, ring_, members_, settled_, joined_, left_, settled_ring_,
                  decided_, leases_, lapsed_, stalled_, late_since_, held_until_, look_, noted_, vote_round_, in_step_, synchronised_,
-                 all_motet_, warned_wide_, dropped_)
+                 peer_given_up_, all_motet_, warned_wide_, dropped_)
     bool is_valid() const;
 };
 

@@ -45,6 +45,13 @@ bool Core::hides_from_sbd() const {
     return lapsed_ || (alone_in != 0 && !(quorate() && decided_.ring.seq >= alone_in));
 }
 
+// The expected votes do not tell, since last_man_standing or a file can lower them on both sides of a split.
+bool Core::peer_in_doubt() const {
+    if (!rule().two_node || !quorate() || settled_.size() != 1 || peer_given_up_) return false;
+    const auto may_run = [this](const Rule::Node& node) { return node.id != self() && !among(leases_.stopped, node.id); };
+    return leases_.stopped.empty() || std::ranges::any_of(rule().nodes, may_run);
+}
+
 // A pause of the whole machine covers the middle of the lease. Only a worker that ran then can tell that membership alone
 // stood still.
 void Core::expire_leases(Instant now) {

@@ -186,6 +186,11 @@ Troubles Core::troubles() const {
              leases_.device != wire::LeaseTable::Device::counts
                  ? "the vote of the quorum device does not count yet"
                  : "the quorum device gives this node no vote; look at corosync-qdevice-tool -s and at its server"});
+    if (peer_in_doubt())
+        out.push_back({"locks-wait",
+                       "no new lock is granted, as the other node of the pair may still run; if it is off, run "
+                       "corosync-quorumtool -e " +
+                           std::to_string(votes_.total_votes())});
     const Rule& r = rule();
     const NodeId own = self();
     if (r.has_votes() && r.nodes.size() == 2 && r.expected_votes == 2 * r.votes_of({&own, 1}) && !r.two_node &&

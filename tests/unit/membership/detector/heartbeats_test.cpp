@@ -183,6 +183,30 @@ TEST_F(Pair, AFarewellSaysEndedOnlyWhenTheWorkerHasConfirmed) {
     EXPECT_TRUE(b_->sent.back().ended);
 }
 
+TEST_F(Pair, TheWorkerHearsOfAFarewellUntilThatNodeIsInTheRingAgain) {
+    const auto stopped = [this] { return a_->leases.publish(now_, false), a_->table.stopped; };
+    const std::vector<NodeId> none, peer{2};
+    a_->leases.on_leave(2);
+    EXPECT_EQ(stopped(), none) << "Totem's word does not say that its clients know";
+    b_->set_members({}, now_);
+    b_->confirm();
+    b_->beats.stay_alone(kNever);
+    b_->beats.depart(wire::Departure::stop, now_);
+    b_->beats.farewell(now_);
+    exchange();
+    go_alone(*a_);
+    EXPECT_EQ(stopped(), peer);
+    b_.emplace(2, 22);
+    go_alone(*b_);
+    pass(seconds(2));
+    EXPECT_EQ(stopped(), peer) << "its next process grants nothing by itself";
+    a_->leases.ring_formed(peer);
+    EXPECT_EQ(stopped(), none);
+    a_->leases.takes_part(2, false);
+    a_->leases.on_leave(2);
+    EXPECT_EQ(stopped(), peer) << "Corosync says no farewell";
+}
+
 TEST_F(Pair, AnAnswerFromTheFutureGrantsNothing) {
     pass(kTimeout / 16, false);
     wire::Heartbeat answer = a_->sent.back();

@@ -159,8 +159,6 @@ TEST_F(CpgSnapshot, HoldersOfLocksAreCountedForEachRingAndAcrossWorkers) {
     EXPECT_EQ(notes.replies.at({11, 1}).rest, rest);
     ring(8, {1, 2}, {1, 2});
     EXPECT_EQ(position(), "8.0");
-    ring(12, {1}, {1});
-    EXPECT_EQ(position(), "12.1327217885");  // node 2, alone in a ring 12 of its own, begins at 506952122
 }
 
 }  // namespace

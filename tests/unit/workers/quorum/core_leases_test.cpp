@@ -394,6 +394,41 @@ TEST(Leases, AClientIsToldWhenTheLastMajorityOfThemEnds) {
     EXPECT_EQ(std::tuple(said.quorate, said.age_ms, said.left_ms), std::tuple(1U, 9000U, 4000U));
 }
 
+TEST(Leases, HalfOfAPairDoubtsItsPeerUntilThatIsBackOrKnownToBeOff) {
+    Rule s;
+    s.two_node = true;
+    s.nodes = {{1, 1}, {2, 1}};
+    Cluster c(2, s);
+    Node& node = c.node(1);
+    c.ring({1, 2});
+    ASSERT_EQ(node.open(7, client::Interface::votequorum), kOk);
+    const auto in_doubt = [&](const Nodes& stopped = {}) {
+        node.core.on_leases({.epoch = 1, .entries = {{1, kUntil}}, .pending = {}, .outside = {}, .stopped = stopped},
+                            node.notes);
+        Instant device_current;
+        node.core.on_lease_request(7, ++node.request, {}, device_current, kUntil - seconds(1), node.notes);
+        client::LeaseReply said;
+        std::memcpy(&said, node.answer(7).data(), sizeof said);
+        EXPECT_EQ(said.quorate, 1U);
+        EXPECT_EQ(node.core.troubles().size(), said.peer_in_doubt);
+        return said.peer_in_doubt != 0;
+    };
+    EXPECT_FALSE(in_doubt());
+    c.ring({1});
+    EXPECT_TRUE(in_doubt());
+    EXPECT_TRUE(in_doubt({3})) << "no node of the pair";
+    EXPECT_FALSE(in_doubt({2}));
+    ASSERT_EQ(node.ask(7, Request::set_expected, record(2U)), kOk);
+    EXPECT_TRUE(in_doubt());
+    ASSERT_EQ(node.ask(7, Request::set_expected, record(1U)), kOk);
+    replace_worker(node);
+    c.ring({1});
+    EXPECT_FALSE(in_doubt());
+    c.ring({1, 2});
+    c.ring({1});
+    EXPECT_TRUE(in_doubt()) << "the administrator's word was about the last absence";
+}
+
 TEST(Leases, QuorumByTheDeviceAgesOnlyWhenALostNodeCanHaveItsVoteNoLonger) {
     Rule s;
     s.arbiter = Arbiter::device;
