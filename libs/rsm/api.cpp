@@ -11,6 +11,7 @@
 #pragma GCC visibility push(default)
 #include "libs/rsm/include/motet/rsm.h"
 #pragma GCC visibility pop
+#include "libs/base/text.h"
 #include "libs/rsm/group.h"
 #include "libs/rsm/store.h"
 
@@ -52,31 +53,36 @@ struct rsm final : core::Host {
             epoll_ctl(epoll.get(), EPOLL_CTL_ADD, timer.get(), &readable) != 0)
             return stop("no descriptors or no random numbers are to be had");
         core::Stored stored;
+        const std::size_t log_bytes =
+            options.log_bytes != 0 ? std::min(options.log_bytes, std::size_t{1} << 29) : core::kDefaultLogBytes;
         const core::Store::Opened opened =
-            store.open(options.directory != nullptr ? options.directory : "", random[0] | 1U, stored);
+            store.open(options.directory != nullptr ? options.directory : "", random[0] | 1U, stored, log_bytes);
         if (opened != core::Store::Opened::ok)
             return stop(store.error()), opened == core::Store::Opened::in_use ? CS_ERR_BUSY : CS_ERR_FAILED_OPERATION;
         if (std::max(stored.snapshot.config.version, stored.snapshot.layout.value_or(0)) > options.version)
             return stop("the directory has the state of a later version of the application");
         if (stored.snapshot.index != 0 && !restore()) return stop("the application's restore has failed");
-        core::Settings settings{.nodes = std::move(nodes),
+        core::Settings settings{.group = motet::printable(options.group),
+                                .nodes = std::move(nodes),
                                 .durable = options.directory != nullptr,
                                 .damaged = store.damaged(),
                                 .recover = store.recovering(),
+                                .found = store.founding(),
                                 .version = options.version,
+                                .log_bytes = log_bytes,
                                 .random = random[1] | 1U,
                                 .least_term = std::min<core::Term>(
                                     static_cast<core::Term>(clock_ns(CLOCK_REALTIME)) / 1'000'000, core::Term{1} << 52)};
         if (options.timeout_ms != 0) settings.timeout = motet::milliseconds(options.timeout_ms);
         if (options.request_timeout_ms != 0) settings.request_timeout = motet::milliseconds(options.request_timeout_ms);
-        if (options.log_bytes != 0) settings.log_bytes = std::min(options.log_bytes, std::size_t{1} << 29);
+        version = options.version;
         replica.emplace(std::move(settings), std::move(stored), *this);
         wake_at({});
         return CS_OK;
     }
 
     cs_error_t dispatch() {
-        if (!group || !replica) return CS_ERR_FAILED_OPERATION;
+        if (!group || !replica || store.is_inherited()) return CS_ERR_FAILED_OPERATION;
         if (dispatching) return CS_ERR_BUSY;
         dispatching = true;
         if (const Instant now{clock_ns(CLOCK_MONOTONIC)}; now >= armed) {
@@ -88,6 +94,7 @@ struct rsm final : core::Host {
         const Instant now{clock_ns(CLOCK_MONOTONIC)};
         replica->flush(now);
         dispatching = false;
+        if (!replica->receives_snapshot()) store.drop_received();
         if (now >= end_due) {
             end_due = now + kEndSyncEvery;
             if (!store.sync_end()) return stop(store.error());
@@ -101,7 +108,7 @@ struct rsm final : core::Host {
     }
 
     cs_error_t submit(core::Kind kind, ByteView data, std::uint64_t* request) {
-        if (!group || !replica) return CS_ERR_FAILED_OPERATION;
+        if (!group || !replica || store.is_inherited()) return CS_ERR_FAILED_OPERATION;
         const std::optional<std::uint64_t> number = replica->submit(kind, data);
         if (!number) return CS_ERR_TRY_AGAIN;
         if (request != nullptr) *request = *number;
@@ -154,6 +161,7 @@ struct rsm final : core::Host {
     void send(Bytes message) override {
         if (group) group->send(std::move(message));
     }
+    bool quorate() override { return group && group->quorate(); }
     void write(const core::Promise& promise) override { store.write(promise); }
     void write(core::Index index, const core::Entry& entry) override { store.write(index, entry); }
     bool sync() override { return store.sync(); }
@@ -163,16 +171,13 @@ struct rsm final : core::Host {
     bool save(const core::Checkpoint& checkpoint) override {
         return store.save(checkpoint, [this](rsm_out& to) { return call(callbacks.save, &to) == 0; });
     }
-    bool keep_copy(const core::Checkpoint& checkpoint) override {
-        return store.keep_copy(checkpoint, [this](rsm_out& to) { return call(callbacks.save, &to) == 0; });
-    }
     std::uint64_t snapshot_size() const override { return store.snapshot_size(); }
     bool read_snapshot(std::uint64_t offset, Bytes& piece) override { return store.read_snapshot(offset, piece); }
     void drop_snapshot() override { store.drop_snapshot(); }
     bool receive(std::uint64_t offset, ByteView piece) override { return store.receive(offset, piece); }
     std::optional<core::Checkpoint> check_received() override { return store.check_received(); }
     bool restore_received() override { return store.keep_received() && restore(); }
-    bool recovered() override { return store.recovered(); }
+    bool remove_word(const char* file) override { return store.remove_word(file); }
 
     Bytes apply(core::Index index, ByteView command) override {
         rsm_out result{.most = core::kDataMax};
@@ -182,6 +187,11 @@ struct rsm final : core::Host {
     std::uint32_t checksum() override {
         rsm_out sum{.agreed = agreed};
         return call(callbacks.save, &sum) == 0 ? sum.sum : ~sum.sum;
+    }
+    Bytes digest() override {
+        motet::Sha256 sum;
+        rsm_out all{.agreed = version, .digest = &sum};
+        return call(callbacks.save, &all) == 0 ? Bytes(std::from_range, sum.finish()) : Bytes();
     }
     void done(std::uint64_t request, core::Outcome outcome, ByteView result) override {
         if (callbacks.done != nullptr)
@@ -207,7 +217,7 @@ struct rsm final : core::Host {
     const motet::UniqueFd epoll{epoll_create1(EPOLL_CLOEXEC)},
         timer{timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)};
     Instant armed = motet::kNever, end_due;
-    std::uint32_t agreed = 0;  // the version, as told
+    std::uint32_t version = 0, agreed = 0;  // the application's, and the state's as told
     bool dispatching = false, callback_has_thrown = false;
     std::string error;
     mutable std::string obstacle;  // what rsm_error() has returned
@@ -311,6 +321,7 @@ size_t rsm_seats(const rsm* handle, rsm_seat* seats, size_t room) try {
 
 const char* rsm_error(const rsm* handle) try {
     if (handle == nullptr) return "an argument is not valid, or there is no memory";
+    if (handle->store.is_inherited()) return "this process is a child of fork(), and the directory is its parent's";
     if (!handle->group || !handle->replica) return handle->error.c_str();
     handle->obstacle = handle->replica->obstacle();
     return handle->obstacle.c_str();
@@ -319,6 +330,7 @@ const char* rsm_error(const rsm* handle) try {
 }
 
 void rsm_close(rsm* handle) {
-    const std::unique_ptr<rsm> owner(handle);  // also if done throws
+    if (handle != nullptr && handle->store.is_inherited()) return;  // it would end the parent's connection
+    const std::unique_ptr<rsm> owner(handle);                       // also if done throws
     if (owner && owner->replica) owner->replica->close();
 }

@@ -63,7 +63,27 @@ std::string Group::refusal(cs_error_t result) const {
            "\"; under uidgid it needs the role member, and that group in cpg_groups";
 }
 
+bool Group::quorate() {
+    if (!quorum_) {
+        quorum_handle_t handle = 0;
+        quorum_callbacks_t none{};
+        std::uint32_t type = 0;
+        if (quorum_initialize(&handle, &none, &type) != CS_OK) return false;
+        quorum_ = handle;
+    }
+    int quorate = 0;
+    if (quorum_getquorate(*quorum_, &quorate) == CS_OK) return quorate != 0;
+    disconnect_quorum();
+    return false;
+}
+
+void Group::disconnect_quorum() {
+    if (quorum_) quorum_finalize(*quorum_);
+    quorum_.reset();
+}
+
 void Group::disconnect() {
+    disconnect_quorum();
     if (fd_ < 0) return;
     epoll_ctl(epoll_, EPOLL_CTL_DEL, fd_, nullptr);
     cpg_finalize(handle_);
@@ -75,6 +95,7 @@ void Group::disconnect() {
 
 void Group::receive(Replica& replica, Instant now) {
     replica_ = &replica;
+    if (!replica.empty()) disconnect_quorum();
     cs_error_t result = CS_ERR_TRY_AGAIN;
     if (!joined_ && now >= try_again_) {
         try_again_ = now + kJoinPause;

@@ -1,6 +1,8 @@
-// A replica's membership of its process group, through the public libcpg. It connects anew whenever the connection is lost.
+// A replica's membership of its process group, through the public libcpg and libquorum. It connects anew whenever a
+// connection is lost.
 #pragma once
 #include <corosync/cpg.h>
+#include <corosync/quorum.h>
 
 #include <deque>
 #include <string>
@@ -21,6 +23,7 @@ public:
     void send(Bytes message);
     // When receive() has work although the descriptor is not readable.
     Instant deadline(Instant now) const;
+    bool quorate();  // also false if the engine does not tell
     NodeId node() const { return self_.node; }
 
 private:
@@ -32,11 +35,13 @@ private:
     cs_error_t join();
     std::string refusal(cs_error_t result) const;
     void disconnect();
+    void disconnect_quorum();
     void send_waiting();
 
     cpg_name name_{};
     const int epoll_;
     cpg_handle_t handle_ = 0;
+    std::optional<quorum_handle_t> quorum_;  // only until there is a state
     int fd_ = -1;
     bool joined_ = false, more_ = false;
     Member self_;

@@ -1,7 +1,6 @@
 #include "libs/rsm/store.h"
 
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 
@@ -15,8 +14,8 @@ namespace {
 
 using motet::Bytes;
 using motet::ByteView;
+using motet::rsm::kBlock;
 
-constexpr std::size_t kBlock = std::size_t{1} << 20;
 // A snapshot's header ends with a u32 1 and the version of its layout, or with zeros if it does not name one.
 constexpr std::size_t kSnapshotHeader = 512, kLayoutAt = kSnapshotHeader - 8;
 
@@ -51,6 +50,7 @@ std::uint64_t size_of(int file) {
 
 bool rsm_out::write(ByteView bytes) {
     sum = motet::crc32c(bytes, sum);
+    if (digest != nullptr) digest->add(bytes);
     if (file < 0) {
         if (most != 0 && bytes.size() > most - buffer.size()) return false;
         if (most != 0) buffer.insert(buffer.end(), bytes.begin(), bytes.end());
@@ -104,85 +104,46 @@ bool rsm_in::read(std::span<std::uint8_t> bytes) {
 namespace motet::rsm {
 namespace {
 
-constexpr std::uint32_t kLogMagic = 0x4c4d5352, kSnapshotMagic = 0x534d5352;  // "RSML", "RSMS"
-constexpr std::uint32_t kFormat = 1;
-constexpr std::size_t kLogHeader = 24, kFrameHeader = 12, kSum = 4, kEndRecord = 16;
-enum Record : std::uint8_t { kPromise = 1, kEntry = 2 };
-
-// The salt and the place are part of the sum, so that a command cannot hold what passes for a frame.
-std::uint32_t frame_sum(ByteView records, std::uint32_t salt, std::uint64_t offset) {
-    return crc32c(records, salt ^ static_cast<std::uint32_t>(offset));
-}
-
-std::optional<ByteView> frame_at(ByteView file, std::size_t offset, std::uint32_t salt) {
-    Reader in(file.subspan(offset));
-    if (in.u32() != salt) return std::nullopt;
-    const std::uint32_t size = in.u32(), sum = in.u32();
-    const ByteView records = in.bytes(size);
-    return in.ok() && size != 0 && frame_sum(records, salt, offset) == sum ? std::optional(records) : std::nullopt;
-}
-
-// Nothing if the record is missing, damaged or about another log.
-std::optional<std::uint64_t> recorded_end(ByteView record, std::uint32_t salt) {
-    Reader in(record);
-    const bool ours = in.u32() == salt;
-    const std::uint64_t end = in.u64();
-    return ours && in.u32() == crc32c(record.first(kEndRecord - kSum)) ? std::optional(end) : std::nullopt;
-}
-
-// A log may be older than the snapshot: its entries behind that one count only if they follow the same history.
-bool replay(ByteView records, Stored& stored, bool& continues) {
-    for (Reader in(records); in.remaining() > 0;) {
-        const std::uint8_t record = in.u8();
-        if (record == kPromise) {
-            stored.promise.identity = in.u64();
-            stored.promise.term = in.u64();
-            stored.promise.vote = in.u64();
-            if (!in.ok() || stored.promise.identity == 0) return false;
-            continue;
-        }
-        const Index index = in.u64();
-        Entry entry;
-        if (record != kEntry || !get(in, entry)) return false;
-        if (index <= stored.snapshot.index) {
-            if (stored.snapshot.index == 0) return false;
-            continues = index == stored.snapshot.index && entry.term == stored.snapshot.term;
-            stored.log = Log(stored.snapshot);
-        } else if (continues) {
-            if (index > stored.log.last() + 1) return false;
-            stored.log.put(index, std::move(entry));
-        }
-    }
-    return true;
-}
+constexpr std::uint32_t kSnapshotMagic = 0x534d5352;  // "RSMS"
+constexpr const char* kUnreadable = "it cannot be read a second time; check the disk";
+constexpr const char* kLaterFormat = "written by a later release of libmotet-rsm; upgrade it";
 
 }  // namespace
 
+// Every failure stops the replica. What it could not finish would keep the disk full for all other programs.
 bool Store::fail(const char* name, const char* why) {
     if (error_.empty())
         error_ = (path_.empty() ? "" : path_ + "/") + name + ": " + (why != nullptr ? why : std::strerror(errno));
+    remove_unfinished();
     return false;
 }
 
-Store::Opened Store::open(const std::string& directory, Identity fresh, Stored& stored, const Store* parent) {
-    path_ = parent == nullptr ? directory : parent->path_ + "/" + directory;
-    const int at = parent == nullptr ? AT_FDCWD : parent->directory_.get();
+void Store::remove_unfinished() {
+    received_.reset();
+    if (!lock_ || !lock_->held()) return;
+    for (const char* name : {"snapshot.new", "snapshot.received", "log.new"}) unlinkat(directory_.get(), name, 0);
+}
+
+Store::Opened Store::open(const std::string& directory, Identity fresh, Stored& stored, std::size_t log_bytes) {
+    path_ = directory;
     salt_ = static_cast<std::uint32_t>(fresh) | 1U;
     stored = {};
     stored.promise.identity = fresh;
     if (path_.empty()) return Opened::ok;
-    const bool made = mkdirat(at, directory.c_str(), 0700) == 0;
-    directory_ = UniqueFd(openat(at, directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (directory_) lock_ = UniqueFd(openat(directory_.get(), "lock", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-    if (!lock_) return fail("lock"), Opened::failed;
-    // A lock of the process: a child that it has forked does not keep its successor out.
-    if (struct flock all{.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = 0, .l_len = 0, .l_pid = 0};
-        fcntl(lock_.get(), F_SETLK, &all) != 0)
-        return fail("lock", "another process uses this directory"), Opened::in_use;
+    const bool made = mkdir(directory.c_str(), 0700) == 0;
+    directory_ = UniqueFd(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!directory_) return fail("lock"), Opened::failed;
+    auto lock = std::make_unique<DirectoryLock>();
+    const DirectoryLock::Taken taken = lock->take(directory_.get());
+    if (taken == DirectoryLock::Taken::in_use) return fail("lock", "another replica uses this directory"), Opened::in_use;
+    if (taken == DirectoryLock::Taken::failed) return fail("lock"), Opened::failed;
+    lock_ = std::move(lock);
     if (made) fsync(UniqueFd(openat(directory_.get(), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC)).get());
+    remove_unfinished();
 
     recovering_ = faccessat(directory_.get(), "recover", F_OK, 0) == 0;
-    const Read read = load(stored);
+    std::shared_ptr<LogFile> log;
+    const Read read = load(stored, log_bytes, log);
     if (read == Read::failed) return Opened::failed;
     if (read == Read::damaged) {
         if (recovering_ && stored.log.last() == 0)
@@ -193,9 +154,29 @@ Store::Opened Store::open(const std::string& directory, Identity fresh, Stored& 
             stored = {};
         }
         stored.promise = {fresh, stored.promise.term, 0};
+    } else if (log && log->can_be_continued()) {
+        log_ = UniqueFd(openat(directory_.get(), "log", O_RDWR | O_CLOEXEC | O_NOFOLLOW));
     }
     damaged_ = faccessat(directory_.get(), "damaged", F_OK, 0) == 0;
-    return rewrite(stored.promise, stored.log, stored.snapshot.index) ? Opened::ok : Opened::failed;
+    founding_ = faccessat(directory_.get(), "found", F_OK, 0) == 0;
+    if (stored.log.last() != 0 && std::exchange(founding_, false) && !remove_word("found")) return Opened::failed;
+    return (log_ ? resume(*log) : rewrite(stored.promise, stored.log, stored.snapshot.index)) ? Opened::ok : Opened::failed;
+}
+
+// A copy would need room that the replica did not need while it ran. The last frame is written again, because a failed
+// fdatasync() leaves it readable although the disk lacks it.
+bool Store::resume(LogFile& log) {
+    salt_ = log.salt();
+    end_ = log.end();
+    zeroed_ = std::clamp<std::uint64_t>(size_of(log_.get()), end_, end_ + kBlock);
+    Bytes tail = log.last_frame();
+    if (tail.empty()) return fail("log", kUnreadable);
+    const std::uint64_t offset = end_ - tail.size();
+    Writer(tail).zeros(zeroed_ - end_);
+    if (ftruncate(log_.get(), static_cast<off_t>(zeroed_)) != 0 || !write_at(log_.get(), offset, tail) ||
+        fdatasync(log_.get()) != 0 || fsync(directory_.get()) != 0)
+        return fail("log");
+    return record_end() && sync_end();
 }
 
 Store::Read Store::inspect(const std::string& directory, Stored& stored) {
@@ -205,12 +186,8 @@ Store::Read Store::inspect(const std::string& directory, Stored& stored) {
     path_ = directory;
     recovering_ = faccessat(directory_.get(), "recover", F_OK, 0) == 0;
     damaged_ = faccessat(directory_.get(), "damaged", F_OK, 0) == 0;
-    return load(stored);
-}
-
-bool Store::in_use() const {
-    struct flock all{.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = 0, .l_len = 0, .l_pid = 0};
-    return fcntl(open_to_read("lock").get(), F_GETLK, &all) == 0 && all.l_type != F_UNLCK;
+    std::shared_ptr<LogFile> log;
+    return load(stored, kBlock, log);
 }
 
 // It does not wait where a FIFO has that name.
@@ -236,8 +213,8 @@ bool Store::set_aside(bool keep) {
     return true;
 }
 
-bool Store::recovered() {
-    return (unlinkat(directory_.get(), "recover", 0) == 0 && fsync(directory_.get()) == 0) || fail("recover");
+bool Store::remove_word(const char* file) {
+    return (unlinkat(directory_.get(), file, 0) == 0 && fsync(directory_.get()) == 0) || fail(file);
 }
 
 // Only after the frames are durable, so a log that is shorter than this says was damaged, not torn.
@@ -258,12 +235,12 @@ bool Store::sync_end() { return !std::exchange(end_unsynced_, false) || fdatasyn
 // A replica writes the snapshot, then the log that follows it, then the record of that log's end. Taken in the opposite
 // order they fit together also while it runs: the log has all that the record covers, and begins no later than the
 // snapshot.
-Store::Read Store::load(Stored& stored) {
+Store::Read Store::load(Stored& stored, std::size_t log_bytes, std::shared_ptr<LogFile>& log) {
     const UniqueFd end = open_to_read("end");
     Bytes end_record(kEndRecord);
     if (!end || !read_at(end.get(), 0, end_record)) end_record.assign(kEndRecord, 0);
-    const UniqueFd log = open_to_read("log");
-    if (!log && errno != ENOENT) return fail("log"), Read::failed;
+    UniqueFd file = open_to_read("log");
+    if (!file && errno != ENOENT) return fail("log"), Read::failed;
     snapshot_ = open_to_read("snapshot");
     if (!snapshot_ && errno != ENOENT) return fail("snapshot"), Read::failed;
     if (snapshot_) {
@@ -272,34 +249,13 @@ Store::Read Store::load(Stored& stored) {
         snapshot_size_ = size_of(snapshot_.get());
         stored.log = Log(stored.snapshot);
     }
-    if (log) return load_log(log.get(), end_record, stored);
-    return snapshot_ || end ? Read::damaged : Read::whole;
-}
-
-Store::Read Store::load_log(int file, ByteView end_record, Stored& stored) {
-    Bytes bytes(size_of(file));
-    if (!read_at(file, 0, bytes)) return fail("log"), Read::failed;
-    Reader in(bytes);
-    const std::uint32_t magic = in.u32(), format = in.u32();
-    const Index base = in.u64();
-    const std::uint32_t salt = in.u32(), sum = in.u32();
-    if (!in.ok() || magic != kLogMagic || sum != crc32c(ByteView(bytes).first(kLogHeader - kSum))) return Read::damaged;
-    if (format != kFormat) return fail("log", "written by a later release of libmotet-rsm; upgrade it"), Read::failed;
-    if (base > stored.snapshot.index) return Read::damaged;
-    bool continues = base == stored.snapshot.index;
-    std::size_t offset = kLogHeader;
-    for (std::optional<ByteView> records; (records = frame_at(bytes, offset, salt));
-         offset += kFrameHeader + records->size())
-        if (!replay(*records, stored, continues)) return Read::damaged;
-    // A frame is written when those before it are durable, or before the file has its name. So only the last
-    // can be torn.
-    if (offset == kLogHeader || offset < recorded_end(end_record, salt).value_or(0)) return Read::damaged;
-    for (std::size_t later = offset + 1; later < bytes.size(); ++later) {
-        if (bytes[later] != (salt & 0xffU) || !frame_at(bytes, later, salt)) continue;
-        // Without the lock, both may have been written during the read. Then the first is whole by now.
-        return !lock_ && read_at(file, 0, bytes) && frame_at(bytes, offset, salt) ? Read::whole : Read::damaged;
-    }
-    return Read::whole;
+    if (!file) return snapshot_ || end ? Read::damaged : Read::whole;
+    const std::uint64_t size = size_of(file.get());
+    log = std::make_shared<LogFile>(std::move(file), size);
+    const LogFile::Found found = log->load(end_record, log_bytes, !lock_, stored);
+    if (found == LogFile::Found::later_format) return fail("log", kLaterFormat), Read::failed;
+    if (found == LogFile::Found::failed) return fail("log"), Read::failed;
+    return found == LogFile::Found::whole ? Read::whole : Read::damaged;
 }
 
 Store::Read Store::check_snapshot(int file, Checkpoint& checkpoint) {
@@ -316,8 +272,7 @@ Store::Read Store::check_snapshot(int file, Checkpoint& checkpoint) {
     if (!read_at(file, 0, header) || !read_at(file, size - kSum, written)) return fail("snapshot"), Read::failed;
     Reader in(header);
     if (Reader(written).u32() != sum || in.u32() != kSnapshotMagic) return Read::damaged;
-    if (in.u32() != kFormat)
-        return fail("snapshot", "written by a later release of libmotet-rsm; upgrade it"), Read::failed;
+    if (in.u32() != kFormat) return fail("snapshot", kLaterFormat), Read::failed;
     if (Reader stamp(ByteView(header).subspan(kLayoutAt)); stamp.u32() != 0) checkpoint.layout = stamp.u32();
     return get(in, checkpoint) && checkpoint.index != 0 ? Read::whole : Read::damaged;
 }
@@ -337,28 +292,34 @@ void Store::write(Index index, const Entry& entry) {
     put(out, entry);
 }
 
-bool Store::sync() { return records_.empty() || (close_frame() && write_frames() && record_end()); }
+bool Store::sync() {
+    if (records_.empty()) return true;
+    const std::uint64_t durable = end_;
+    if (close_frame() && write_frames(true)) return record_end();
+    (void)!ftruncate(log_.get(), static_cast<off_t>(durable));
+    return false;
+}
 
 bool Store::close_frame() {
     if (records_.size() > UINT32_MAX) return fail("log", "more than 4 GiB in one write");
     Writer out(frames_);
-    for (const std::uint32_t field : {salt_, static_cast<std::uint32_t>(records_.size()), frame_sum(records_, salt_, end_)})
-        out.u32(field);
+    const std::uint32_t sum = crc32c(records_, frame_seed(salt_, end_));
+    for (const std::uint32_t field : {salt_, static_cast<std::uint32_t>(records_.size()), sum}) out.u32(field);
     out.bytes(records_);
     end_ += kFrameHeader + records_.size();
     records_.clear();
     return true;
 }
 
-bool Store::write_frames() {
+bool Store::write_frames(bool durably) {
     Bytes frames = std::exchange(frames_, {});
     const std::uint64_t offset = end_ - frames.size();
     // Where the file's blocks exist already, the file system has nothing of its own to write with each frame.
-    if (end_ > zeroed_) {
+    if (durably && end_ > zeroed_) {
         Writer(frames).zeros(kBlock);
         zeroed_ = end_ + kBlock;
     }
-    return (write_at(log_.get(), offset, frames) && fdatasync(log_.get()) == 0) || fail("log");
+    return (write_at(log_.get(), offset, frames) && (!durably || fdatasync(log_.get()) == 0)) || fail("log");
 }
 
 // A frame for each entry, so that a recovery loses only what lies behind a damaged one.
@@ -373,12 +334,18 @@ bool Store::rewrite(const Promise& promise, const Log& log, Index snapshot) {
     out.u32(salt_);
     out.u32(crc32c(header));
     log_ = create("log.new");
-    if (!log_ || !write_at(log_.get(), 0, header)) return fail("log.new");
+    bool ok = (log_ && write_at(log_.get(), 0, header)) || fail("log.new");
     end_ = zeroed_ = header.size();
     records_.clear();
     write(promise);
-    for (Index index = snapshot + 1; index <= log.last() && close_frame(); ++index) write(index, log.at(index));
-    return close_frame() && write_frames() && publish(log_.get(), "log.new", "log") && record_end() && sync_end();
+    for (Index index = snapshot + 1; ok && index <= log.last(); ++index) {
+        ok = close_frame() && (frames_.size() < kBlock || write_frames(false)) &&
+             (log.fetch(index) || fail("log", kUnreadable));
+        if (ok) write(index, log.at(index));
+    }
+    ok = ok && close_frame() && write_frames(true) && publish(log_.get(), "log.new", "log") && record_end() && sync_end();
+    if (!ok) log_.reset();  // or the file would keep its room
+    return ok;
 }
 
 UniqueFd Store::create(const char* name) {
@@ -419,17 +386,6 @@ bool Store::save(const Checkpoint& checkpoint, const std::function<bool(rsm_out&
     return keep_snapshot(std::move(file), "snapshot.new");
 }
 
-bool Store::keep_copy(const Checkpoint& checkpoint, const std::function<bool(rsm_out&)>& state) {
-    Store copy;
-    Stored before;
-    const Identity fresh = checkpoint.config.origin;  // is random, and no voter's identity
-    if (copy.open("before-founding", fresh, before, this) == Opened::ok && copy.save(checkpoint, state) &&
-        copy.rewrite({fresh, checkpoint.term, 0}, Log(checkpoint), checkpoint.index))
-        return true;
-    error_ = copy.error();
-    return false;
-}
-
 // The pieces are summed up as they go, so the check costs no read of its own. What cannot be read fails it as zeros.
 bool Store::read_snapshot(std::uint64_t offset, Bytes& piece) {
     if (!read_at(snapshot_.get(), offset, piece)) std::ranges::fill(piece, 0);
@@ -466,6 +422,10 @@ std::optional<Checkpoint> Store::check_received() {
 bool Store::keep_received() {
     layout_ = received_layout_;
     return keep_snapshot(std::move(received_), "snapshot.received");
+}
+
+void Store::drop_received() {
+    if (received_) remove_unfinished();
 }
 
 rsm_in Store::state() const {

@@ -138,6 +138,7 @@ int main(int argc, char** argv) {
     if (given['f'] != nullptr) {
         g_file = open(given['f'], O_RDWR | O_CREAT | O_CLOEXEC, 0600);
         if (pread(g_file, &g_counter, sizeof g_counter, 0) < 0) return 2;
+        g_ballast.resize(g_counter.ballast, 'b');
     }
     for (const int each : {SIGUSR1, SIGTERM}) std::signal(each, [](int got) { g_signal = got; });
 

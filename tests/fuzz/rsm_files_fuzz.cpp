@@ -16,6 +16,7 @@ using fuzz::Draw;
 namespace fs = std::filesystem;
 
 constexpr int kStepsMax = 40;
+constexpr std::size_t kLogBytes = 300;  // so that most entries are paged out
 constexpr std::size_t kFileMax = 8192;  // more than those steps write; behind it the log has only zeros
 
 // The library's own writer, told to write what no replica would.
@@ -59,14 +60,15 @@ bool same(const Stored& a, const Stored& b) {
     bool equal = a.promise.identity == b.promise.identity && a.promise.term == b.promise.term &&
                  a.promise.vote == b.promise.vote && encoded(a.snapshot) == encoded(b.snapshot) &&
                  a.log.base() == b.log.base() && a.log.last() == b.log.last();
-    for (Index index = a.log.last(); equal && index > a.log.base(); --index) equal = a.log.at(index) == b.log.at(index);
+    for (Index index = a.log.last(); equal && index > a.log.base(); --index)
+        equal = a.log.fetch(index) && b.log.fetch(index) && a.log.at(index) == b.log.at(index);
     return equal;
 }
 
 // Alone in its group, where it leads if the directory makes it the only voter.
 void run(fuzz::Application& application, Stored stored) {
     const Member self{1, 1};
-    Replica replica({.nodes = {1}, .durable = true, .log_bytes = 300, .random = 100}, std::move(stored), application);
+    Replica replica({.nodes = {1}, .durable = true, .log_bytes = kLogBytes, .random = 100}, std::move(stored), application);
     replica.on_view(self, {&self, 1});
     for (int round = 1; round <= 6; ++round) {
         replica.flush(Instant{} + seconds(1000) + milliseconds(300) * round);
@@ -91,7 +93,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         damage(directory / "log", nothing);
         fuzz::Application application;
         Stored second;
-        MOTET_ASSERT(application.store.open(directory, 3, second) == Store::Opened::ok && same(first, second));
+        MOTET_ASSERT(application.store.open(directory, 3, second, kLogBytes) == Store::Opened::ok && same(first, second));
         run(application, std::move(second));
     }
     fs::remove_all(directory);

@@ -23,7 +23,7 @@ std::vector<Entry> draw_entries(Draw& draw) {
 }
 
 Body draw_body(Draw& draw) {
-    switch (draw.below(9)) {
+    switch (draw.below(10)) {
         case 0:
             return Report{.role = static_cast<Role>(draw.below(3)),
                           .led = draw.one_in(2),
@@ -40,7 +40,8 @@ Body draw_body(Draw& draw) {
                           .checksum = draw.u8(),
                           .applied = draw.number(),
                           .beat = draw.number(),
-                          .nodes = draw.one_in(2) ? std::vector<NodeId>{1, 2, 3} : std::vector<NodeId>{}};
+                          .nodes = draw.one_in(2) ? std::vector<NodeId>{1, 2, 3} : std::vector<NodeId>{},
+                          .offer = Offer{draw.one_in(4), Bytes(draw.one_in(2) ? 8 : 0)}};
         case 1: return Propose{draw.number(), draw_entries(draw)};
         case 2: return Append{draw.number(), draw.number(), draw.number(), draw.one_in(2), draw_entries(draw)};
         case 3: return Fetch{draw.number(), draw.number(), draw.number()};
@@ -48,6 +49,7 @@ Body draw_body(Draw& draw) {
         case 5: return AppendHeard{{draw.number(), draw.number(), draw.number(), false, draw_entries(draw)}};
         case 6: return Probe{draw.number()};
         case 7: return Echo{draw.number(), draw.number()};
+        case 8: return Found{};
         default:
             return Piece{draw.number(), draw.number(), draw.number(), draw.number(),
                          fuzz::operator+(Bytes(), draw.bytes(32))};

@@ -18,6 +18,7 @@ public:
 
 private:
     void send(Bytes message) override { sent.push_back(std::move(message)); }
+    bool quorate() override { return true; }
     void write(const rsm::Promise& promise) override { store.write(promise); }
     void write(rsm::Index index, const rsm::Entry& entry) override { store.write(index, entry); }
     bool sync() override { return store.sync(); }
@@ -33,22 +34,20 @@ private:
     bool receive(std::uint64_t offset, ByteView piece) override { return store.receive(offset, piece); }
     std::optional<rsm::Checkpoint> check_received() override { return store.check_received(); }
     bool restore_received() override { return store.keep_received() && restore(); }
-    bool keep_copy(const rsm::Checkpoint& checkpoint) override {
-        return store.keep_copy(checkpoint, [this](rsm_out& out) { return out.write(record(last_)); });
-    }
     bool restore() override {
         std::array<std::uint8_t, sizeof last_> state{};
         if (!store.state().read(state)) return false;
         last_ = Reader(state).u64();
         return true;
     }
-    bool recovered() override { return store.recovered(); }
+    bool remove_word(const char* file) override { return store.remove_word(file); }
     Bytes apply(rsm::Index index, ByteView) override {
         MOTET_ASSERT(index > last_, "a command is applied twice, or out of order");
         last_ = index;
         return {};
     }
     std::uint32_t checksum() override { return static_cast<std::uint32_t>(last_); }
+    Bytes digest() override { return record(last_); }
     void done(std::uint64_t request, rsm::Outcome, ByteView) override {
         MOTET_ASSERT(request == ++answered_, "each request is answered once, in order");
     }

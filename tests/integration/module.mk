@@ -87,6 +87,7 @@ cluster_scripts = \
 	tests/integration/reload/reload_keys.py \
 	tests/integration/reload/reload_outcome.py \
 	tests/integration/rsm/rsm_beginnings.py \
+	tests/integration/rsm/rsm_directories.py \
 	tests/integration/rsm/rsm_linearizable.py \
 	tests/integration/sam/sam_alone.py \
 	tests/integration/sam/sam_cluster.py \

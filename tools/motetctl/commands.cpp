@@ -18,6 +18,7 @@
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/remote/surroundings.h"
 #include "tools/motetctl/rsm/command.h"
+#include "tools/motetctl/rsm/found.h"
 #include "tools/motetctl/sam/sam.h"
 #include "tools/motetctl/view/explain.h"
 #include "tools/motetctl/view/text.h"
@@ -301,7 +302,11 @@ std::vector<Command> service_commands() {
                      {"directory", "DIR"}},
          .verbatim_from = 2,
          .counts_operands = true},
-        {"rsm", nullptr, "", "show or copy the directory of a replicated state machine"},
+        {"rsm", nullptr, "", "found, show or copy a replicated state"},
+        {"rsm found", run_rsm_found, "GROUP", "make the data of the replica on this node the first state of its group",
+         "counter",
+         "That data replaces what all other replicas hold. The replica has to run, and a group that has a state is left as "
+         "it is."},
         {"rsm show",
          run_rsm,
          "DIRECTORY...",

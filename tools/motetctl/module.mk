@@ -57,7 +57,7 @@ motetctl_SOURCES += tools/motetctl/lock/command.cpp tools/motetctl/lock/command.
 	tools/motetctl/lock/links.cpp tools/motetctl/lock/links.h \
 	tools/motetctl/lock/list.cpp tools/motetctl/lock/list.h \
 	tools/motetctl/lock/names.h tools/motetctl/lock/queue.h
-motetctl_SOURCES += tools/motetctl/rsm/command.cpp tools/motetctl/rsm/command.h
+motetctl_SOURCES += tools/motetctl/rsm/command.cpp tools/motetctl/rsm/command.h tools/motetctl/rsm/found.cpp tools/motetctl/rsm/found.h
 motetctl_LDADD = libs/rsm/libcore.la $(witness_objects) -lcrypto tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
 motetctl_SOURCES += tools/motetctl/confdb/confdb.cpp tools/motetctl/confdb/confdb.h tools/motetctl/confdb/confdb_tree.cpp tools/motetctl/confdb/confdb_tree.h tools/patience.cpp tools/patience.h
 motetctl_SOURCES += tools/motetctl/confdb/changes.cpp tools/motetctl/confdb/changes.h tools/motetctl/confdb/text.cpp tools/motetctl/confdb/text.h
@@ -83,7 +83,7 @@ motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h tools/
 	tools/motetctl/remote/units.cpp tools/motetctl/remote/units.h \
 	tools/motetctl/view/report.cpp tools/motetctl/view/cluster_status.cpp
 motetctl_SOURCES += tools/motetctl/config/reading.cpp tools/motetctl/config/reading.h tools/motetctl/config/needs.cpp tools/motetctl/config/needs.h tools/motetctl/view/report_parts.cpp
-motetctl_LDADD += libs/client/libcfg.la $(ARCHIVE_LIBS)
+motetctl_LDADD += libs/client/libcfg.la libs/client/libcpg.la $(ARCHIVE_LIBS)
 # Flags of its own, so that the library's source is not shared with libtool's objects.
 motetctl_CXXFLAGS = $(AM_CXXFLAGS) $(ARCHIVE_CFLAGS)
 dist_man8_MANS += docs/man/motetctl-lock.8 docs/man/motetctl-sam.8 docs/man/motet-sam.8

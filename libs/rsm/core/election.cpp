@@ -46,32 +46,24 @@ void Replica::lose_leader() {
 
 void Replica::consider_vote(Identity candidate, const Report& theirs) {
     if (promise_.vote != 0 || leader_ || log_rank(theirs) < log_rank(report())) return;
+    if (theirs.last == 0 && !accepts_founder(theirs)) return;
     promise_.vote = candidate;
     host_.write(promise_);
     unsynced_ = true;
 }
 
-// A replica without a state cannot tell its first day from the loss of its disk. So every other member has to say that it
-// knows of no state, also one on a node that this replica does not list. An engine that has just started is alone in its
-// ring for a moment, so the replica listens first.
-bool Replica::may_found() const {
-    if (!has_listened()) return false;
-    return std::ranges::all_of(peers_, [this](const auto& member) {
-        const Peer& peer = member.second;
-        return (member.first == self_ || alive(peer)) && peer.report.last == 0 && !peer.report.damaged;
-    });
-}
-
 // The way on where no majority of voters exists: at the very beginning, and when most replicas without a directory have
-// started again. It takes a replica on every node. Directories are trusted: where most are lost, nothing goes on
-// by itself.
+// started again. It takes a replica on every node, unless the founder is named. Directories are trusted: where most are
+// lost, nothing goes on by itself.
 std::optional<Config> Replica::new_voters(const Test& test) const {
     Config next = log_.config();
     if (next.durable) return new_partner(test);
     if (empty()) {
-        if (!may_found()) return std::nullopt;
+        if (!why_no_founding().empty()) return std::nullopt;
         next = {.origin = founded_origin(settings_.random), .version = UINT32_MAX, .durable = true, .voters = {}};
-        for (const NodeId node : settings_.nodes) next.voters.push_back({node, 0});
+        for (const NodeId node : settings_.nodes)
+            if (runs_on(node)) next.voters.push_back({node, 0});
+        if (!has_node(next, self_.node)) return std::nullopt;  // it has not reported yet
     }
     next.generation = promise_.term;
     std::size_t kept = 0;
@@ -109,23 +101,12 @@ std::optional<Config> Replica::new_partner(const Test& test) const {
         return std::nullopt;
     const std::vector<NodeId> both{std::min(own.node, other.node), std::max(own.node, other.node)};
     if (!nodes_.empty() && nodes_ != both) return std::nullopt;
-    for (Index index = std::max<Index>(commit_, 1); index <= log_.last(); ++index) {
-        const bool names_others =
-            index > commit_ && log_.at(index).kind == Kind::nodes && log_.at(index).data != encoded(both);
-        if (names_others || !is_pair(log_.config_at(index))) return std::nullopt;
-    }
+    const auto names_both = [&both](const Bytes& nodes) { return nodes == encoded(both); };
+    if (!std::ranges::all_of(log_.nodes_behind(commit_), names_both) ||
+        !std::ranges::all_of(log_.configs_from(std::max<Index>(commit_, 1)), is_pair))
+        return std::nullopt;
     other.identity = successor->identity;
     return next;
-}
-
-// What the founder's application holds becomes the state of all. The log begins behind that snapshot, so every other
-// replica has to restore it. The snapshot has an earlier term, or it would pass for a commit of this
-// one.
-void Replica::found(const Config& config) {
-    for (const Voter& voter : config.voters) nodes_.push_back(voter.node);
-    applied_ = commit_ = match_ = 1;
-    log_ = Log({applied_, promise_.term - 1, config, nodes_});
-    if (save() && !host_.restore()) fail("the application's restore has failed");
 }
 
 // This replica becomes the only voter of a state of a new origin, with all that its log has. It listens first, since a
@@ -145,7 +126,7 @@ void Replica::recover() {
     commit_ = match_ = ++applied_;
     log_ = Log({applied_, promise_.term, alone, nodes_});
     for (auto& [member, peer] : peers_) peer = {};
-    if (save() && !host_.recovered()) fail("the file \"recover\" cannot be removed");
+    if (save() && !host_.remove_word("recover")) fail("the file \"recover\" cannot be removed");
     recovering_ = false;
 }
 
@@ -156,10 +137,7 @@ bool Replica::should_stand() const {
     if (!peers_.contains(self_) || (!majority(log_.config(), unled) && !new_voters(unled))) return false;
     // One that lists other nodes may be about to found the state, with a vote that this replica has given.
     if (empty() && node_where([](const Peer& peer) { return peer.report.role == Role::candidate; })) return false;
-    // All must be able to read the founder's snapshot, so a replica with the lowest version writes it.
-    const auto is_older = [this](const Peer& peer) { return peer.report.version < settings_.version; };
-    if (empty() && std::ranges::any_of(settings_.nodes, [&](NodeId node) { return find(node, is_older) != nullptr; }))
-        return false;
+    if (is_named()) return true;
     const auto rank = [this](const Member& member, const Report& r) {
         return std::tuple(log_rank(r), has_node(log_.config(), member.node), -std::int64_t{member.node}, member.pid);
     };
@@ -167,7 +145,7 @@ bool Replica::should_stand() const {
         return peer.first != self_ && alive(peer.second) && rank(peer.first, peer.second.report) > rank(self_, report());
     });
     // Founders take their turns after the listening, or all would stand at its end.
-    const std::uint64_t since = empty() ? std::max(since_, kListenedAt) : since_;
+    const std::uint64_t since = empty() ? std::max(since_, listens_since_ + kBeatsPerTimeout) : since_;
     return beats_ >= since + static_cast<std::uint64_t>(ahead) * kBeatsPerTimeout;
 }
 
@@ -179,7 +157,7 @@ void Replica::elect() {
         if (!followed || (settled && !has_node(log_.config(), self_.node))) return lose_leader();
         // One change at a time, and none before an entry of this term is committed: then any two majorities meet.
         // Nor one that a later choice of nodes has outdated: a follower may know that one, and new_partner() relies on it.
-        const bool outdated = log_.nodes_index() > applied_;
+        const bool outdated = !log_.nodes_behind(applied_).empty();
         if (const std::optional<Config> next = settled && !outdated ? next_config() : std::nullopt)
             append(log_.last() + 1, {.term = promise_.term, .kind = Kind::config, .data = encoded(*next)});
         return;

@@ -10,7 +10,7 @@ constexpr std::uint32_t kMagic = 0x314d5352;  // "RSM1"
 
 // Each body names its fields once, for both directions.
 template <class T, class F>
-bool fields(T& b, F each) {
+bool fields(T& b, [[maybe_unused]] F each) {
     using Plain = std::remove_const_t<T>;
     if constexpr (std::is_same_v<Plain, Report>)
         return each(b.role, b.led, b.caught_up, b.durable, b.damaged, b.version, b.vote, b.match, b.last_term, b.last,
@@ -22,6 +22,8 @@ bool fields(T& b, F each) {
     if constexpr (std::is_same_v<Plain, Piece>) return each(b.to, b.index, b.offset, b.size, b.data);
     if constexpr (std::is_same_v<Plain, Probe>) return each(b.id);
     if constexpr (std::is_same_v<Plain, Echo>) return each(b.id, b.last);
+    if constexpr (std::is_same_v<Plain, Offer>) return each(b.named, b.digest);
+    return true;
 }
 
 template <class T>
@@ -91,6 +93,7 @@ Bytes encode(const Message& message) {
     if (const Report* report = std::get_if<Report>(&message.body)) {
         put(out, report->nodes);
         out.u64(report->generation);
+        if (report->offer) fields(*report->offer, putter(out));
     }
     return bytes;
 }
@@ -103,8 +106,10 @@ std::optional<Message> decode_message(ByteView bytes) {
     std::uint32_t magic = 0, type = 0;
     if (!getter(in)(magic, type, message.from, message.origin, message.term) || magic != kMagic) return std::nullopt;
     if (message.from == 0 || message.term > kTermMax || !get_body(in, type, message.body)) return std::nullopt;
-    if (Report* report = std::get_if<Report>(&message.body))
+    if (Report* report = std::get_if<Report>(&message.body)) {
         if (!get(in, report->nodes) || !getter(in)(report->generation)) return std::nullopt;
+        if (in.remaining() != 0 && !fields(report->offer.emplace(), getter(in))) return std::nullopt;
+    }
     return message;
 }
 

@@ -76,6 +76,13 @@ struct Promise {
 
 enum class Role : std::uint8_t { follower, candidate, leader };
 
+// What a replica without a state brings to a founding.
+struct Offer {
+    bool named = false;  // somebody has made it the founder
+    Bytes digest = {};   // of what its application holds; empty until a founding depends on that
+    bool operator==(const Offer&) const = default;
+};
+
 // Heartbeat, request for votes, vote and acknowledgement in one. Everything in it is on the sender's disk.
 struct Report {
     Role role = Role::follower;
@@ -92,8 +99,9 @@ struct Report {
     std::uint32_t checksum = 0;  // of its state at `checked`
     Index applied = 0;
     std::uint64_t beat = 0;
-    std::vector<NodeId> nodes = {};  // that are to vote, as far as it knows
-    std::uint64_t generation = 0;    // of a recovered state only
+    std::vector<NodeId> nodes = {};   // that are to vote, as far as it knows
+    std::uint64_t generation = 0;     // of a recovered state only
+    std::optional<Offer> offer = {};  // a replica without one would found a state without comparing
     bool operator==(const Report&) const = default;
 };
 
@@ -146,7 +154,10 @@ struct Piece {
     Bytes data;
 };
 
-using Body = std::variant<Report, Propose, Append, Fetch, FetchSnapshot, Piece, AppendHeard, Probe, Echo>;
+// From a member that is no replica: while it stays, the replica on its node is the founder.
+struct Found {};
+
+using Body = std::variant<Report, Propose, Append, Fetch, FetchSnapshot, Piece, AppendHeard, Probe, Echo, Found>;
 
 struct Message {
     Identity from = 0;

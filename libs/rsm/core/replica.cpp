@@ -16,7 +16,7 @@ Replica::Replica(Settings settings, Stored stored, Host& host)
       nodes_(std::move(stored.snapshot.nodes)),
       session_(settings_.random),
       snapshot_(applied_),
-      written_(log_.bytes()) {
+      written_(log_.bytes() + log_.bytes_paged_out()) {
     MOTET_ASSERT(promise_.identity != 0 && log_.base() == applied_);
 }
 
@@ -33,8 +33,13 @@ void Replica::on_view(Member self, std::span<const Member> members) {
     // A member may acknowledge and leave between two calls of flush(). Nobody may be left to acknowledge in its place.
     commit();
     self_ = self;
-    std::erase_if(peers_, [&](const auto& peer) { return std::ranges::find(members, peer.first) == members.end(); });
-    for (const Member& member : members) peers_.try_emplace(member);
+    const auto has_left = [members](Member member) { return !std::ranges::contains(members, member); };
+    if (std::erase_if(peers_, [&](const auto& peer) { return has_left(peer.first); }) != 0 && empty())
+        listens_since_ = beats_;
+    std::erase_if(visitors_, has_left);
+    for (const Member& member : members)
+        if (!visitors_.contains(member)) peers_.try_emplace(member);
+    digest_.clear();  // whoever restarts a replica may have given all of them other data
     if (leader_ && !peers_.contains(*leader_)) lose_leader();
     // Whatever was under way may have missed somebody.
     reported_.reset();
@@ -118,7 +123,8 @@ Report Replica::report() const {
             .checked = checked_,
             .checksum = checksum_,
             .nodes = wanted(),
-            .generation = is_recovered(log_.config().origin) ? log_.config().generation : 0};
+            .generation = is_recovered(log_.config().origin) ? log_.config().generation : 0,
+            .offer = empty() ? Offer{is_named(), digest_} : Offer{}};
 }
 
 // Only what is durable is said, and counted as this replica's own vote.
@@ -176,6 +182,8 @@ void Replica::tell_status() {
 void Replica::flush(Instant now) {
     if (!failure_.empty()) return;
     now_ = now;
+    if (empty()) prepare_founding();
+    if (!failure_.empty()) return;
     recovering_ ? recover() : elect();
     commit();
     apply();
@@ -184,7 +192,8 @@ void Replica::flush(Instant now) {
     probe();
     propose();
     // The leader's entries leave before its own sync(), so that all disks work at the same time.
-    while (role_ == Role::leader && leader_last_ < log_.last()) leader_last_ = send_entries(leader_last_, false);
+    while (role_ == Role::leader && leader_last_ < log_.last() && failure_.empty())
+        leader_last_ = send_entries(leader_last_, false);
     catch_up();
     if (failure_.empty()) send_report(now);
     commit();

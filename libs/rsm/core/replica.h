@@ -3,9 +3,9 @@
 // late or differ. The group's views make failover quick, and since all hear every acknowledgement, each replica finds out
 // by itself what is committed.
 //
-// election.cpp chooses leaders and voters, replication.cpp copies and applies the log, requests.cpp looks after this
-// replica's own commands, reads.cpp after its barriers, snapshots.cpp bounds the log and hands the state to newcomers,
-// and seats.cpp tells what a replica waits for.
+// founding.cpp begins a state, election.cpp chooses leaders and voters, replication.cpp copies and applies the log,
+// requests.cpp looks after this replica's own commands, reads.cpp after its barriers, snapshots.cpp bounds the log and
+// hands the state to newcomers, and seats.cpp tells what a replica waits for.
 #pragma once
 #include <deque>
 #include <functional>
@@ -50,6 +50,7 @@ class Host {
 public:
     virtual ~Host() = default;
     virtual void send(Bytes message) = 0;  // to all members, this one too
+    virtual bool quorate() = 0;            // this node is; false does not stop the replica
 
     virtual void write(const Promise& promise) = 0;
     virtual void write(Index index, const Entry& entry) = 0;  // as Log::put()
@@ -63,26 +64,31 @@ public:
     virtual bool read_snapshot(std::uint64_t offset, Bytes& piece) = 0;
     virtual void drop_snapshot() = 0;  // only of a replica without a directory
     virtual bool receive(std::uint64_t offset, ByteView piece) = 0;
-    virtual std::optional<Checkpoint> check_received() = 0;    // nothing if it is damaged
-    virtual bool restore_received() = 0;                       // it becomes the stored snapshot and the application's state
-    virtual bool recovered() = 0;                              // Settings::recover is done, and holds for no later start
-    virtual bool restore() = 0;                                // the stored snapshot becomes the application's state
-    virtual bool keep_copy(const Checkpoint& checkpoint) = 0;  // of the application's state, where nothing replaces it
+    virtual std::optional<Checkpoint> check_received() = 0;  // nothing if it is damaged
+    virtual bool restore_received() = 0;                     // it becomes the stored snapshot and the application's state
+    virtual bool remove_word(const char* file) = 0;  // Settings::recover or found is done, and holds for no later start
+    virtual bool restore() = 0;                      // the stored snapshot becomes the application's state
 
     virtual Bytes apply(Index index, ByteView command) = 0;
     virtual std::uint32_t checksum() = 0;
+    // Empty if the application fails. A checksum will not do: all states that end with their own CRC have the same one.
+    virtual Bytes digest() = 0;
     virtual void done(std::uint64_t request, Outcome outcome, ByteView result) = 0;
     virtual void tell(const Status& status) = 0;  // when that or Replica::obstacle() has changed
 };
 
+inline constexpr std::size_t kDefaultLogBytes = std::size_t{64} << 20;
+
 struct Settings {
+    std::string group = {};     // as a word of a command line
     std::vector<NodeId> nodes;  // ascending
     bool durable = false;
     bool damaged = false;  // its directory had a state that could not be read
     bool recover = false;  // the administrator's word: this replica's state is to be the group's
+    bool found = false;    // likewise the application's data, if there is no state yet
     std::uint32_t version = 0;
     Duration timeout = seconds(2), request_timeout = seconds(30);
-    std::size_t log_bytes = std::size_t{64} << 20;
+    std::size_t log_bytes = kDefaultLogBytes;
     std::uint64_t random = 0;
     Term least_term = 0;  // from the clock, so that tokens go on rising when all replicas have lost their memory
 };
@@ -112,6 +118,7 @@ public:
     Instant deadline() const;                                // of the next flush()
     const std::string& failure() const { return failure_; }  // empty unless it has stopped for good
     bool empty() const { return log_.last() == 0; }
+    bool receives_snapshot() const { return transfer_.has_value(); }
     std::vector<Seat> seats() const;
     // What keeps it from taking part or from having its vote, or else needs an administrator; empty if nothing does.
     std::string obstacle() const;
@@ -165,20 +172,30 @@ private:
     void send_report(Instant now);
     bool alive(const Peer& peer) const { return beats_ - peer.heard < kBeatsPerTimeout; }
     const Peer* find(NodeId node, const Test& test) const;
+    bool runs_on(NodeId node) const {
+        return find(node, [](const Peer&) { return true; }) != nullptr;
+    }
     bool majority(const Config& config, const Test& test) const;
     void tell_status();
+
+    // founding.cpp
+    void on(Member from, const Message& message, const Found& found);
+    bool is_named() const;
+    bool has_listened() const { return beats_ >= listens_since_ + kBeatsPerTimeout; }
+    std::string why_a_state_may_exist() const;
+    std::string why_no_founding() const;  // empty if this replica may found a state
+    std::string why_data_do_not_agree(const std::string& how_to_name) const;
+    void prepare_founding();
+    bool accepts_founder(const Report& candidate) const;
+    void found(const Config& config);
 
     // election.cpp
     void enter(Term term);
     void follow(Member leader);
     void lose_leader();
     void consider_vote(Identity candidate, const Report& report);
-    static constexpr std::uint64_t kListenedAt = 2 * kBeatsPerTimeout;  // a timeout after the first beat
-    bool has_listened() const { return beats_ >= kListenedAt; }
-    bool may_found() const;
     std::optional<Config> new_voters(const Test& test) const;
     std::optional<Config> new_partner(const Test& test) const;
-    void found(const Config& config);
     void recover();
     bool should_stand() const;
     void elect();
@@ -190,6 +207,7 @@ private:
     void on(Member from, const Message& message, const Append& append);
     void on(Member from, const Message& message, const AppendHeard& append);
     void on(Member from, const Message& message, const Fetch& fetch);
+    bool fetch_entry(Index index);
     Index send_entries(Index previous, bool asked_for);
     void catch_up();
     void commit();
@@ -214,19 +232,22 @@ private:
     void finish_reads(std::uint64_t through, Outcome outcome);
 
     // snapshots.cpp
-    bool save();
+    bool save() { return save(settings_.version); }
+    bool save(std::uint32_t layout);
+    // A save copies the log behind it, and the disk may have no room for that.
+    bool is_replaying() const { return applied_ < std::min(commit_, stored_last_); }
     void compact();
     void fetch_snapshot(Index at_least);
     void on(Member from, const Message& message, const FetchSnapshot& fetch);
     void on(Member from, const Message& message, const Piece& piece);
-    bool keep_own_state(const Config& founded);
     void install(const Checkpoint& checkpoint, std::uint32_t donor_version);
 
     // seats.cpp
+    static constexpr const char* kHowToRecover = "; rsm_overview(3) says how to recover";
+    static std::string in_words(const std::vector<NodeId>& nodes);  // "node 2", "nodes 2, 3"
     const std::vector<NodeId>& wanted() const { return nodes_.empty() ? settings_.nodes : nodes_; }
     std::optional<NodeId> node_where(const Test& test) const;
     std::string why_no_majority() const;
-    std::string why_no_state() const;
 
     const Settings settings_;
     Host& host_;
@@ -251,6 +272,11 @@ private:
     Instant now_{}, beat_sent_at_{}, in_touch_at_{};  // the last: when the latest beat that came back was sent
     std::optional<std::pair<Term, Report>> reported_;
 
+    std::uint64_t listens_since_ = kBeatsPerTimeout;  // beat; for a state that exists already
+    bool quorate_ = false;
+    std::set<Member> visitors_;  // who have sent Found; they are not in peers_
+    Bytes digest_;               // as in Offer
+
     Role role_ = Role::follower;
     std::optional<Member> leader_;
     std::uint64_t since_ = kBeatsPerTimeout;           // beat at which it began to stand or to be without a leader
@@ -271,9 +297,10 @@ private:
     bool submitted_ = false;       // since the last flush()
     bool voters_changed_ = false;  // in what was applied since the stored snapshot
 
-    Index snapshot_ = 0;         // of the stored one
-    std::uint64_t written_ = 0;  // to the log since then
-    std::uint64_t donated_ = 0;  // beat of the last piece sent
+    const Index stored_last_ = log_.last();  // at the start
+    Index snapshot_ = 0;                     // of the stored one
+    std::uint64_t written_ = 0;              // to the log since then
+    std::uint64_t donated_ = 0;              // beat of the last piece sent
     std::uint64_t written_at_first_piece_ = 0;
     Index needs_snapshot_ = 0;  // at least this one
     std::optional<Transfer> transfer_;

@@ -72,12 +72,18 @@ void Replica::on(Member from, const Message& message, const AppendHeard& sent) {
     on(from, message, whole);
 }
 
+bool Replica::fetch_entry(Index index) {
+    if (!log_.fetch(index)) fail("entry " + std::to_string(index) + " of the log can no longer be read; check the disk");
+    return failure_.empty();
+}
+
 // One message with the entries behind `previous`; the last of them.
 Index Replica::send_entries(Index previous, bool asked_for) {
     Append message{previous, log_.term_at(previous), commit_, asked_for && previous == log_.base(), {}};
     Index index = previous;
     for (std::size_t bytes = 0; index < log_.last() && bytes < kBatchMax; bytes += message.entries.back().cost()) {
-        const Entry& entry = log_.at(++index);
+        if (!fetch_entry(++index)) return previous;
+        const Entry& entry = log_.at(index);
         const bool heard = !asked_for && entry.kind == Kind::command && entry.session != session_;
         message.entries.push_back(heard ? Entry{0, entry.kind, entry.session, entry.request, {}} : entry);
     }
@@ -119,7 +125,7 @@ void Replica::commit() {
 }
 
 void Replica::apply() {
-    for (const Index end = std::min(commit_, applied_ + kApplyMax); applied_ < end && failure_.empty();) {
+    for (const Index end = std::min(commit_, applied_ + kApplyMax); applied_ < end && fetch_entry(applied_ + 1);) {
         const Entry& entry = log_.at(applied_ + 1);
         const Config& config = log_.config_at(applied_ + 1);
         if (config.version > settings_.version)

@@ -20,8 +20,8 @@ constexpr unsigned kRetryDoublingsMax = 7;
 
 }  // namespace
 
-bool Replica::save() {
-    if (!host_.save({applied_, log_.term_at(applied_), log_.config_at(applied_), nodes_, settings_.version}) ||
+bool Replica::save(std::uint32_t layout) {
+    if (!host_.save({applied_, log_.term_at(applied_), log_.config_at(applied_), nodes_, layout}) ||
         !host_.rewrite(promise_, log_, applied_)) {
         fail("the state cannot be saved");
         return false;
@@ -37,14 +37,18 @@ void Replica::compact() {
     Index needed = UINT64_MAX;
     for (const auto& [member, peer] : peers_)
         if (member != self_ && peer.report.needs != 0) needed = std::min(needed, peer.report.needs);
-    while (log_.base() < applied_ && log_.bytes() > settings_.log_bytes * (log_.base() + 1 >= needed ? kStretch : 1))
-        log_.drop_oldest();
+    const auto is_spare = [&](Index oldest) {
+        if (log_.is_paged(oldest) && oldest < needed) return true;
+        return log_.bytes() > settings_.log_bytes * (oldest >= needed ? kStretch : 1);
+    };
+    while (log_.base() < applied_ && is_spare(log_.base() + 1)) log_.drop_oldest();
 
     const bool donating = donated_ != 0 && beats_ - donated_ < kDonorBeats;
     if (!settings_.durable) {
         if (snapshot_ != 0 && !donating) host_.drop_snapshot(), snapshot_ = 0;
         return;
     }
+    if (is_replaying()) return;
     // After a restart only the snapshot is known to be committed, and one of a pair needs to know that it is one.
     if (voters_changed_ && applied_ > snapshot_ && log_.config_at(applied_).voters.size() == 2 && !save()) return;
     // A large state is saved less often. Replicas take turns, since each stands still meanwhile. All writes wait for the
@@ -94,7 +98,7 @@ void Replica::on(Member from, const Message& message, const FetchSnapshot& fetch
     // Of a replica that has not reported yet nothing is known. It asks again.
     if (peers_.at(from).identity == 0) return;
     if (fetch.donor != promise_.identity || fetch.at_least == 0 || applied_ < fetch.at_least) return;
-    if (snapshot_ < fetch.at_least && !save()) return;
+    if (snapshot_ < fetch.at_least && (is_replaying() || !save())) return;
     const std::uint64_t size = host_.snapshot_size(), first = fetch.index == snapshot_ ? fetch.offset : 0;
     if (first >= size) return;
     donated_ = beats_;
@@ -137,15 +141,6 @@ void Replica::on(Member from, const Message& message, const Piece& piece) {
     repair_ = {from.node, repair_.failures + 1, beats_ + (1U << std::min(repair_.failures, kRetryDoublingsMax))};
 }
 
-// Only a replica that took part in the founding has a vote before it has a state. What its application holds may be the
-// only copy, so it is kept as a state of another origin, from which an administrator can recover.
-bool Replica::keep_own_state(const Config& founded) {
-    const Voter own{self_.node, promise_.identity};
-    if (!empty() || !settings_.durable || std::ranges::count(founded.voters, own) == 0) return true;
-    const Config alone{founded_origin(settings_.random), promise_.term, founded.version, true, {own}};
-    return host_.keep_copy({1, promise_.term, alone, {own.node}, settings_.version});
-}
-
 void Replica::install(const Checkpoint& checkpoint, std::uint32_t donor_version) {
     if (checkpoint.index <= commit_) return;
     if (checkpoint.config.version > settings_.version)
@@ -160,7 +155,6 @@ void Replica::install(const Checkpoint& checkpoint, std::uint32_t donor_version)
     if (const std::uint32_t layout = checkpoint.layout.value_or(donor_version); layout > settings_.version)
         return fail("the snapshot that is needed was written by version " + std::to_string(layout) +
                     "; upgrade this replica");
-    if (!keep_own_state(checkpoint.config)) return fail("no copy can be kept of the state from before the founding");
     // The term first: a snapshot on disk must not be of a later one.
     if (!host_.sync() || !host_.restore_received()) return fail("a snapshot cannot be restored");
     log_ = Log(checkpoint);

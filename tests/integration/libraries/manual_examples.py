@@ -77,6 +77,8 @@ def main() -> None:
 
         shutil.copy(Path(TOP, "docs/man/rsm_overview.3"), folder)
         program = build(checks, folder, "rsm")
+        os.mkdir(cluster.file("runs"))
+        cluster.write("runs/found", "")
         runs = [node.run(program, cluster.file("runs")).stdout for _ in range(2)]
         checks.that("and keeps its count", runs == ["run 1\n", "run 2\n"], runs)
 

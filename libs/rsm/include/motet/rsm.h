@@ -64,7 +64,8 @@ typedef struct {
     void (*apply)(void* context, uint64_t index, const void* command, size_t size, rsm_out* result);
     /*
      * Writes the whole state, or replaces it. 0 for success; anything else stops this replica. restore comes before the
-     * first apply, so what the application holds at rsm_open() counts only at the founding, when save is called for it.
+     * first apply, so what the application holds at rsm_open() counts only at the founding, when save is called to compare
+     * it.
      */
     int (*save)(void* context, rsm_out* to);
     int (*restore)(void* context, rsm_in* from);
@@ -89,7 +90,7 @@ typedef struct {
 /*
  * Reads the directory and restores its state. Does not wait for the daemon or for other replicas. Unless the result is
  * CS_ERR_INVALID_PARAM or CS_ERR_NO_MEMORY, *handle is set and must be closed; after a failure rsm_error() says why.
- * CS_ERR_BUSY: another process uses the directory. CS_ERR_FAILED_OPERATION: it cannot be used.
+ * CS_ERR_BUSY: another replica uses the directory. CS_ERR_FAILED_OPERATION: it cannot be used.
  */
 cs_error_t rsm_open(const rsm_options* options, const rsm_callbacks* callbacks, void* context, rsm** handle);
 

@@ -38,7 +38,7 @@ public:
         if (boots) w_.split(std::string(all_.size(), 'a').replace(founder_ - 1, 1, "b"));
         start_founder();
         if (boots) {
-            w_.run(w_.settings.timeout / 2);
+            w_.run(w_.settings.timeout * (one_in(2) ? 5 : 1) / 2);
             w_.split(std::string(all_.size(), 'a'));
         }
         pause();
@@ -51,7 +51,9 @@ public:
         EXPECT_EQ(w_.origins.size(), 1U) << "a second state was founded";
     }
 
+    // Where quorum does not keep the parts apart.
     void cut_off_and_wipe_founder() {
+        w_.two_node = true;
         w_.on_send = [](const Message& message) {
             const Report* report = std::get_if<Report>(&message.body);
             EXPECT_TRUE(report == nullptr || report->generation == 0) << "only a recovered state has one";
@@ -76,6 +78,7 @@ public:
             EXPECT_TRUE(says(process->reason, "another state")) << "node " << node << ": " << process->reason;
         }
         w_.write(founder_ % 3 + 1, 1);
+        w_.two_node = false;
         wipe_founder();
     }
 

@@ -228,6 +228,19 @@ TEST_F(RsmDirectories, AGroupThatWorksIsNotRecovered) {
     w.write(1, 1);
 }
 
+TEST_F(RsmDirectories, ARestartSavesNothingBeforeItHasAppliedItsLog) {
+    w.start_all();
+    w.write(1, 30'000);
+    for (const NodeId node : {1U, 2U, 3U}) w.kill(node);
+    w.wipe(3);
+    w.settings.log_bytes = 2'000'000;
+    for (const NodeId node : {1U, 2U, 3U}) w.start(node);
+    w.run(seconds(10), [this] {
+        for (const NodeId node : {1U, 2U}) ASSERT_TRUE(w[node].saves == 0 || w[node].state.size() == 30'000);
+    });
+    w.expect_equal_states();
+}
+
 TEST_F(RsmDirectories, EarlierDamageIsNotOverwritten) {
     w.start_all();
     for (const char* text : {"first", "second"}) {

@@ -35,8 +35,10 @@ TEST(RsmHeldState, TheFoundersStateBecomesEverybodysAndOutlivesRestartsAndLosses
         World w(3, durable);
         w.states_outlive = true;
         w.held = {{1, {101}}, {2, {202, 203}}, {3, {303}}};
+        w.visit(2);
         w.start_all();
-        Commands expected = w.held[w.leader()];
+        w.visit(0);
+        Commands expected = w.held[2];
         w.write(2, 1);
         expected.push_back(1);
         expect_everywhere(w, expected);
@@ -47,47 +49,6 @@ TEST(RsmHeldState, TheFoundersStateBecomesEverybodysAndOutlivesRestartsAndLosses
             expect_everywhere(w, expected);
         }
     }
-}
-
-TEST(RsmHeldState, AFoundingReplicaKeepsACopyThatCanBeRecoveredAndANewcomerKeepsNone) {
-    World w(3, true);
-    w.use_directories();
-    w.held = {{1, {101}}, {2, {202, 203}}, {3, {303}}};
-    w.start_all();
-    expect_everywhere(w, {101});
-    w.kill(3), w.wipe(3), w.start(3);
-    expect_everywhere(w, {101});
-    EXPECT_FALSE(std::filesystem::exists(w.directory(3) / "before-founding"));
-
-    for (const NodeId node : {1U, 2U, 3U}) w.kill(node);
-    w.wipe(1), w.wipe(3);
-    std::filesystem::rename(w.directory(2) / "before-founding", w.directory(1));
-    w.wipe(2);
-    write_file(w.directory(1) / "recover", "");
-    w.start_all();
-    expect_everywhere(w, {202, 203});
-}
-
-TEST(RsmHeldState, TheCopyGoesIntoTheOpenDirectoryWhateverItsPathHasBecome) {
-    World w(3, true);
-    w.use_directories();
-    for (const NodeId node : {1U, 2U, 3U}) w.start(node);
-    const std::filesystem::path moved = w.directory(2).string() + ".moved";
-    std::filesystem::rename(w.directory(2), moved);
-    w.run(seconds(10));
-    EXPECT_EQ(w[2].replica->failure(), "");
-    EXPECT_TRUE(std::filesystem::exists(moved / "before-founding/snapshot"));
-}
-
-TEST(RsmHeldState, AReplicaThatCannotKeepItsCopyStopsWithItsStateUntouched) {
-    World w(3, true);
-    w.use_directories();
-    w.held[2] = {202};
-    for (const NodeId node : {1U, 2U, 3U}) w.start(node);
-    write_file(w.directory(2) / "before-founding", "in the way");
-    w.run(seconds(10));
-    EXPECT_TRUE(says(w[2].replica->failure(), "no copy")) << w[2].replica->failure();
-    EXPECT_EQ(w[2].state, Commands{202});
 }
 
 TEST(RsmHeldState, AFounderTakesNoRequestUntilAMajorityHasItsState) {
@@ -105,7 +66,7 @@ TEST(RsmHeldState, AFounderTakesNoRequestUntilAMajorityHasItsState) {
     w.expect_equal_states();
 }
 
-TEST(RsmHeldState, TheLowestVersionFounds) {
+TEST(RsmHeldState, EqualDataIsFoundedInTheLayoutOfTheLowestVersion) {
     World w(3, true);
     w.use_directories();
     for (const NodeId node : {1U, 2U, 3U}) {

@@ -95,7 +95,8 @@ TEST(RsmSeeds, DamagedMessagesCrashNobody) {
                            Piece{},
                            AppendHeard{{0, 0, 2, false, entries}},
                            Probe{},
-                           Echo{}};
+                           Echo{},
+                           Found{}};
     std::mt19937_64 random(1);
     for (int round = 0; round < 100; ++round) {
         World w(1, true, random());

@@ -2,11 +2,14 @@
 #include "libs/rsm/store.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include <csignal>
 #include <filesystem>
 #include <fstream>
+#include <random>
 
 #include "libs/rsm/backup.h"
 
@@ -154,6 +157,116 @@ TEST_F(RsmStore, ABackupHasTheStateAndAnIdentityOfItsOwn) {
               std::tuple(kFresh, 7U, 0U, 5U));
     EXPECT_EQ(stored.log.at(5), entry(5));
     EXPECT_EQ(read("copy/snapshot"), snapshot);
+}
+
+// The exit status of a child that calls `body`.
+int in_child(const std::function<int()>& body) {
+    const pid_t child = fork();
+    if (child == 0) _exit(body());
+    int status = 0;
+    return waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+TEST_F(RsmStore, HasOneReplicaAlsoWithinAProcessAndWhileItsFilesAreCopied) {
+    const auto open = [this] {
+        Stored stored;
+        return static_cast<int>(Store().open(path, kFresh, stored));
+    };
+    constexpr int kInUse = static_cast<int>(Store::Opened::in_use);
+    {
+        Store first;
+        Stored stored;
+        ASSERT_EQ(first.open(path, kFresh, stored), Store::Opened::ok);
+        std::ofstream(path / "snapshot.new") << "under way";
+        EXPECT_EQ(open(), kInUse);
+        EXPECT_EQ(read("snapshot.new"), "under way");
+        EXPECT_EQ(read("lock"), "");
+        EXPECT_EQ(in_child(open), kInUse);
+        EXPECT_EQ(in_child([&] { return first.is_inherited() ? 7 : 0; }), 7);
+        EXPECT_FALSE(first.is_inherited());
+        fs::remove(path / "lock");
+        EXPECT_EQ(open(), kInUse);
+    }
+    EXPECT_EQ(open(), 0);
+    EXPECT_FALSE(fs::exists(path / "snapshot.new"));
+}
+
+TEST_F(RsmStore, TheChildOfADeadReplicaKeepsNobodyOut) {
+    int ready[2], done[2];
+    ASSERT_TRUE(pipe(ready) == 0 && pipe(done) == 0);
+    const UniqueFd ready_out(ready[0]), ready_in(ready[1]), done_out(done[0]), done_in(done[1]);
+    char byte = 0;
+    ASSERT_EQ(in_child([&] {
+                  Store store;
+                  Stored stored;
+                  const Store::Opened opened = store.open(path, kFresh, stored);
+                  if (fork() == 0) _exit(close(done[1]) + (write(ready[1], "", 1) + ::read(done[0], &byte, 1) != 1));
+                  _exit(static_cast<int>(opened));
+                  return 1;
+              }),
+              0);
+    ASSERT_EQ(::read(ready[0], &byte, 1), 1);
+    Stored stored;
+    EXPECT_EQ(Store().open(path, kFresh, stored), Store::Opened::ok);
+}
+
+TEST_F(RsmStore, ALongLogStaysInItsFileWhateverHasReplacedItsEntries) {
+    constexpr std::size_t kInMemory = 5000;
+    std::mt19937_64 random(1);
+    std::vector<Entry> written = {entry(3), entry(4), entry(5)};
+    struct stat before{}, after{};
+    stat((path / "log").c_str(), &before);
+    for (Term term = 8; term < 20 && !HasFailure(); ++term) {
+        Store store;
+        Stored stored;
+        ASSERT_EQ(store.open(path, kFresh, stored, kInMemory), Store::Opened::ok) << store.error();
+        ASSERT_EQ(stored.log.last(), written.size() + 2);
+        EXPECT_LE(stored.log.bytes(), kInMemory);
+        for (int reads = 0; reads < 300; ++reads) {
+            const Index index = random() % written.size() + 3;
+            EXPECT_EQ(stored.log.term_at(index), written[index - 3].term);
+            ASSERT_TRUE(stored.log.fetch(index) && stored.log.at(index) == written[index - 3]) << index;
+        }
+        if (term == 19) {
+            stat((path / "log").c_str(), &after);
+            ASSERT_TRUE(stored.log.is_paged(3) && store.rewrite(stored.promise, stored.log, 2));
+            ASSERT_EQ(Store().inspect(path, stored), Store::Read::whole);
+            EXPECT_TRUE(stored.log.fetch(3) && stored.log.at(3) == written[0] && stored.log.last() == written.size() + 2);
+        }
+        for (int count = 0; count < 400; ++count) {
+            if (random() % 100 == 0) written.resize(written.size() - random() % std::min<std::size_t>(written.size(), 80));
+            const std::size_t size = random() % 500 == 0 ? kDataMax : random() % 300;
+            written.push_back({term, Kind::command, 1, random(), Bytes(size, static_cast<std::uint8_t>(count))});
+            store.write(written.size() + 2, written.back());
+            ASSERT_TRUE(random() % 8 != 0 || store.sync());
+        }
+        ASSERT_TRUE(store.sync());
+    }
+    EXPECT_EQ(before.st_ino, after.st_ino) << "a restart needs no room for a second log";
+}
+
+TEST_F(RsmStore, WhatCannotBeFinishedIsRemoved) {
+    const Bytes large(kDataMax);
+    const std::function<bool(Store&, Stored&)> writes[] = {
+        [&](Store& store, Stored& stored) {
+            return store.save(stored.snapshot, [&](rsm_out& to) { return to.write(large); });
+        },
+        [&](Store& store, Stored&) { return store.receive(0, large); },
+        [&](Store& store, Stored& stored) { return store.rewrite(stored.promise, stored.log, 2); },
+        [&](Store& store, Stored&) { return store.write(6, {7, Kind::command, 1, 6, large}), store.sync(); }};
+    for (const auto& write : writes) {
+        const int went_on = in_child([&] {
+            Store store;
+            Stored stored;
+            const rlimit small{100'000, 100'000};
+            std::signal(SIGXFSZ, SIG_IGN);
+            return store.open(path, kFresh, stored) != Store::Opened::ok || setrlimit(RLIMIT_FSIZE, &small) != 0 ||
+                   write(store, stored);
+        });
+        EXPECT_EQ(went_on, 0);
+        EXPECT_EQ(std::distance(fs::directory_iterator(path), {}), 4) << "lock, log, end and snapshot";
+        EXPECT_TRUE(without_zeros(read("log")) == log && read("snapshot") == snapshot);
+    }
 }
 
 // As a replica does, as fast as it can; a signal ends it.

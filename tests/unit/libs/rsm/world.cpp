@@ -21,6 +21,8 @@ void write_file(const std::filesystem::path& path, const std::string& text) {
 
 Process::Process(World& world, Member member, Settings settings, Disk& disk)
     : self(member), state(world.held[member.node]), world_(world), disk_(disk) {
+    nodes_ = settings.nodes;
+    world.ever_held_[member.node].insert(state);
     if (disk.promise.identity == 0) disk.promise.identity = world.random() | 1U;
     Stored stored{disk.promise, {}, {}};
     if (!disk.snapshot.empty()) stored.log = Log(stored.snapshot = load(disk.snapshot));
@@ -37,11 +39,13 @@ Process::Process(World& world, Member member, Settings settings, Disk& disk)
 Stored Process::open_directory(Settings& settings) {
     Stored stored;
     store_ = Store();
-    EXPECT_EQ(store_->open(world_.directory(self.node), world_.random() | 1U, stored), Store::Opened::ok)
+    EXPECT_EQ(store_->open(world_.directory(self.node), world_.random() | 1U, stored, settings.log_bytes),
+              Store::Opened::ok)
         << store_->error();
     EXPECT_TRUE(stored.snapshot.index == 0 || restore_stored());
     settings.damaged = store_->damaged();
     settings.recover = store_->recovering();
+    named_ = settings.found = store_->founding();
     return stored;
 }
 
@@ -121,8 +125,18 @@ bool Process::write_state(rsm_out& to) const {
     return to.write({reinterpret_cast<const std::uint8_t*>(state.data()), state.size() * sizeof state[0]});
 }
 
-bool Process::keep_copy(const Checkpoint& checkpoint) {
-    return !store_ || store_->keep_copy(checkpoint, [this](rsm_out& to) { return write_state(to); });
+bool Process::quorate() {
+    const std::string_view sides = std::string_view(world_.sides_).substr(0, world_.machines_);
+    return was_quorate_ =
+               world_.two_node || 2 * std::ranges::count(sides, world_.sides_[self.node - 1]) > std::ssize(sides);
+}
+
+void Process::check_founding() {
+    EXPECT_TRUE(was_quorate_) << "node " << self.node << " founds a state without quorum";
+    for (const NodeId node : nodes_)
+        EXPECT_TRUE(named_ || world_.ever_held_[node].contains(state))
+            << "node " << self.node << " replaces the data of node " << node << ", and nobody has named it";
+    if (!apart) world_.founded = state;
 }
 
 bool Process::restore() {
@@ -133,6 +147,7 @@ bool Process::restore() {
 
 bool Process::save(const Checkpoint& checkpoint) {
     ++saves;
+    if (checkpoint.index == 1 && !restored_ && !world_.founded_without_snapshot) check_founding();
     if (store_) return store_->save(checkpoint, [this](rsm_out& to) { return write_state(to); });
     for (const auto& write : std::exchange(unsynced_, {})) write();
     disk_.snapshot = encoded(checkpoint);
@@ -199,6 +214,13 @@ std::uint32_t Process::checksum() {
     return static_cast<std::uint32_t>(std::accumulate(state.begin(), state.end(), std::uint64_t{0}));
 }
 
+Bytes Process::digest() {
+    ++digests;
+    Bytes all(1);
+    for (const std::uint64_t command : state) Writer(all).u64(command);
+    return all;
+}
+
 void Process::done(std::uint64_t request, Outcome outcome, ByteView result) {
     EXPECT_EQ(request, ++done_) << "outcomes are out of order on node " << self.node;
     if (apart) return;
@@ -229,7 +251,7 @@ void Process::tell(const Status& now) {
         << "two leaders with one token";
 }
 
-World::World(NodeId nodes, bool durable, std::uint64_t seed) : random(seed), sides_(16, 'a') {
+World::World(NodeId nodes, bool durable, std::uint64_t seed) : random(seed), machines_(nodes), sides_(16, 'a') {
     for (NodeId node = 1; node <= nodes; ++node) settings.nodes.push_back(node);
     settings.durable = durable;
 }
@@ -248,6 +270,13 @@ void World::use_directories() {
 void World::wipe(NodeId node) {
     disks_.erase(node);
     if (!root_.empty()) std::filesystem::remove_all(directory(node));
+}
+
+void World::visit(NodeId node) {
+    if (visitor_) ghosts_.erase(*visitor_);
+    visitor_ = node != 0 ? std::optional(Member{node, ++pids_}) : std::nullopt;
+    if (visitor_) ghosts_.insert(*visitor_);
+    tell_views();
 }
 
 void World::start(NodeId node) {
@@ -282,7 +311,11 @@ void World::tell_views() {
         std::vector<Member> view(ghosts_.begin(), ghosts_.end());
         for (const auto& [other, member] : processes) view.push_back(member->self);
         std::erase_if(view, [&, here = node](const Member& member) { return sides_[member.node - 1] != sides_[here - 1]; });
-        if (std::exchange(views_[node], view) != view) process->inbox.emplace_back(view);
+        if (std::exchange(views_[node], view) == view) continue;
+        process->inbox.emplace_back(view);
+        if (!visitor_ || !std::ranges::contains(view, *visitor_)) continue;
+        process->inbox.emplace_back(std::pair(*visitor_, encode({.from = 1, .body = Found{}})));
+        process->named_ = process->named_ || node == visitor_->node;
     }
 }
 
@@ -338,9 +371,10 @@ void World::write(NodeId node, unsigned count) {
 }
 
 void World::expect_equal_states() {
-    Commands expected;
+    Commands expected = founded.value_or(Commands{});
     until([&] {
-        return std::ranges::all_of(processes, [this](const auto& one) { return one.second->state.size() == order.size(); });
+        return std::ranges::all_of(
+            processes, [&](const auto& one) { return one.second->state.size() == expected.size() + order.size(); });
     });
     for (const auto& [index, command] : order) expected.push_back(command);
     for (const auto& [node, process] : processes) {

@@ -41,11 +41,13 @@ public:
     bool hung = false, dies_in_sync = false, odd = false;  // the last: it applies differently
     bool spoils_received = false;                          // its directory does not keep a snapshot as it has come
     bool apart = false;  // it has a state of its own, which is not checked against the group's
-    unsigned restores = 0, reads = 0, saves = 0;
+    unsigned restores = 0, reads = 0, saves = 0, digests = 0;
     std::string reason, reasons;  // why it waits, as the application was told last, and all that it was told
 
 private:
+    friend class World;
     void send(Bytes message) override;
+    bool quorate() override;
     void write(const Promise& promise) override;
     void write(Index index, const Entry& entry) override;
     bool sync() override;
@@ -57,12 +59,13 @@ private:
     bool receive(std::uint64_t offset, ByteView piece) override;
     std::optional<Checkpoint> check_received() override;
     bool restore_received() override;
-    bool recovered() override { return store_->recovered(); }
+    bool remove_word(const char* file) override { return store_->remove_word(file); }
     bool restore() override;
-    bool keep_copy(const Checkpoint& checkpoint) override;
+    void check_founding();
     bool write_state(rsm_out& to) const;
     Bytes apply(Index index, ByteView command) override;
     std::uint32_t checksum() override;
+    Bytes digest() override;
     void done(std::uint64_t request, Outcome outcome, ByteView result) override;
     void tell(const Status& now) override;
     Checkpoint load(const Bytes& snapshot);
@@ -75,7 +78,8 @@ private:
     std::optional<Store> store_;  // in the place of disk_
     std::vector<std::function<void()>> unsynced_;
     Bytes received_;
-    bool restored_ = false;
+    bool restored_ = false, named_ = false, was_quorate_ = false;
+    std::vector<NodeId> nodes_;
     std::uint64_t done_ = 0;                           // the last request
     std::map<std::uint64_t, std::uint64_t> commands_;  // by request
     std::map<std::uint64_t, std::size_t> barriers_;    // by request: how many commands were done when it was asked for
@@ -94,6 +98,7 @@ public:
     void start_all();
     void kill(NodeId node, bool stays_in_view = false);
     void wipe(NodeId node);
+    void visit(NodeId node);  // as motetctl rsm found does there, until the next call; 0: nobody
     // Nodes with the same letter are together; what is under way may be lost, for each receiver differently.
     void split(const std::string& sides);
     void run(Duration time, const std::function<void()>& each_step = {});
@@ -110,6 +115,7 @@ public:
     std::function<void(const Message&)> on_send;
     std::size_t bytes_sent = 0;
     unsigned syncs = 0;
+    bool two_node = false;  // each half has quorum
     bool reuse_pids = false, saves_agreed_layout = false;
     bool states_outlive = false;            // as in a database: what a process has when it is killed becomes `held`
     std::map<NodeId, Commands> held;        // by the application when its process starts
@@ -120,7 +126,10 @@ private:
     void tell_views();
 
     Instant now_{1'000'000'000'000};
+    const NodeId machines_;
     std::string sides_;
+    std::optional<Member> visitor_;
+    std::map<NodeId, std::set<Commands>> ever_held_;
     std::filesystem::path root_;
     std::map<NodeId, Disk> disks_;
     std::set<Member> ghosts_;  // dead, and still members
@@ -130,6 +139,7 @@ private:
 
 public:
     // What the promises are checked against.
+    std::optional<Commands> founded;  // what the last founder has held
     std::map<Index, std::uint64_t> order;
     std::set<std::uint64_t> applied, reported, rejected;
     std::size_t done_length = 0;  // of the longest state that any replica has had
