@@ -24,7 +24,10 @@ TOP = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/integration"))
 from harness.processes import alive, children, signal_all, tree
 
-OWN_FILES = ("tests/release/check.py", "tests/release/parts.py", "tests/releases.py", "tests/machines/builds.py")
+OWN_FILES = """
+    tests/release/check.py tests/release/parts.py tests/releases.py tests/machines/builds.py tests/machines/lab.py
+    tests/integration/harness/processes.py
+""".split()
 LIMIT_SECONDS = 3 * 3600  # that the gate waits for one part; then it has failed
 ENDING_SECONDS = 120  # for a part that is stopped, to take its machines down
 WRONG = re.compile(r"^not ok - ", re.M)
