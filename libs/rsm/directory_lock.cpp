@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <pthread.h>
-#include <sys/file.h>
 
 #include <cerrno>
 #include <mutex>
@@ -22,6 +21,12 @@ std::set<DirectoryLock*>& all_locks() {
 
 struct flock whole_file(short type) { return {.l_type = type, .l_whence = SEEK_SET, .l_start = 0, .l_len = 0, .l_pid = 0}; }
 
+// By another open file.
+bool is_locked(int file) {
+    struct flock all = whole_file(F_WRLCK);
+    return fcntl(file, F_OFD_GETLK, &all) == 0 && all.l_type != F_UNLCK;
+}
+
 }  // namespace
 
 void DirectoryLock::close_all() {
@@ -38,8 +43,9 @@ DirectoryLock::Taken DirectoryLock::take(int directory) {
     if (struct flock all = whole_file(F_WRLCK); !file || fcntl(file.get(), F_OFD_SETLK, &all) != 0)
         return file && (errno == EAGAIN || errno == EACCES) ? Taken::in_use : Taken::failed;
     UniqueFd again(openat(directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    // Not every file system can lock a directory.
-    if (flock(again.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return Taken::in_use;
+    // A directory takes only shared locks of this kind. flock() would clash with what the program or its caller holds.
+    if (struct flock all = whole_file(F_RDLCK); fcntl(again.get(), F_OFD_SETLK, &all) == 0 && is_locked(again.get()))
+        return Taken::in_use;
     file_ = std::move(file);
     directory_ = std::move(again);
     return Taken::yes;
@@ -49,7 +55,7 @@ DirectoryLock::Taken DirectoryLock::take(int directory) {
 DirectoryLock::~DirectoryLock() {
     const std::lock_guard no_fork(g_mutex);
     if (struct flock all = whole_file(F_UNLCK); file_) fcntl(file_.get(), F_OFD_SETLK, &all);
-    if (directory_) flock(directory_.get(), LOCK_UN);
+    if (struct flock all = whole_file(F_UNLCK); directory_) fcntl(directory_.get(), F_OFD_SETLK, &all);
     file_.reset();
     directory_.reset();
     all_locks().erase(this);
@@ -57,8 +63,7 @@ DirectoryLock::~DirectoryLock() {
 
 bool DirectoryLock::is_taken(int directory) {
     const UniqueFd file(openat(directory, "lock", O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-    struct flock all = whole_file(F_WRLCK);
-    return fcntl(file.get(), F_OFD_GETLK, &all) == 0 && all.l_type != F_UNLCK;
+    return is_locked(file.get()) || is_locked(directory);
 }
 
 }  // namespace motet::rsm
