@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
+#include <tuple>
 
 #include "libs/base/format.h"
 #include "libs/base/text.h"
@@ -34,6 +35,8 @@ bool is_read_only(const std::string& above, const std::string& key) {
 // A dump has them, but they are no settings: old ones would tell of members that have gone.
 bool describes_the_node(std::string_view path) {
     constexpr std::string_view kSections[] = {"config.", "internal_configuration.", "resources.process.", "runtime."};
+    const bool measured = path.ends_with(".current") || path.ends_with(".state") || path.ends_with(".last_updated");
+    if (measured && path.starts_with("resources.system.")) return true;
     return std::ranges::any_of(kSections, [path](std::string_view section) { return path.starts_with(section); });
 }
 
@@ -191,19 +194,29 @@ cs_error_t ConfdbChanges::make(const Change& change) {
     return result;
 }
 
-// Only the node knows the user's rights, its room, and which settings fit together. A deleted object cannot be brought
-// back, so objects go last.
+// Only the node knows the user's rights, its room, and which settings fit together. So what is hardest to take back goes
+// last: the node acts on its own keys at once, a change of quorum lasts, and a deleted object is gone.
 Status ConfdbChanges::make() {
-    std::ranges::stable_partition(changes_, [](const Change& change) { return !change.erased || change.key; });
+    const auto is_setting = [](const Change& change) { return config::role_to_write(change.path) != config::Role::member; };
+    std::ranges::stable_sort(changes_, {}, [&](const Change& change) {
+        return std::tuple(change.erased && !change.key, change.path.starts_with("quorum."),
+                          change.key && is_setting(change));
+    });
+    bool has_acted = false;
     for (const Change& change : changes_) {
         patience_.step();
+        const std::size_t steps = undo_.size();
         const cs_error_t result = make(change);
+        has_acted = has_acted || (result == CS_OK && undo_.size() != steps && is_setting(change));
         if (result == CS_OK) continue;
         bool undone = true;
         for (const auto& undo : undo_ | std::views::reverse) patience_.step(), undone = undo() && undone;
-        return refusal(change.path,
-                       formatted("{}; {}", result == CS_ERR_ACCESS ? "the node refuses this change" : cs_strerror(result),
-                                 undone ? "everything is as it was" : "some changes before it could not be taken back"));
+        return refusal(
+            change.path,
+            formatted("{}; {}", result == CS_ERR_ACCESS ? "the node refuses this change" : cs_strerror(result),
+                      undone && has_acted ? "the settings before it were taken back, but the node has acted on them"
+                      : undone            ? "everything is as it was"
+                                          : "some changes before it could not be taken back"));
     }
     return Done{};
 }
