@@ -164,6 +164,11 @@ def all_or_nothing(checks, node, ctl):
         done = ctl(*words.split())
         refused = done.returncode == 1 and done.stderr.count("\n") == 1 and ctl("dump", "shop").stdout == before
         checks.that(f"{words[:50]}: one line, and nothing changes", refused, done)
+    token = get(node, "totem.token")
+    done = ctl("create", f"totem.token={int(token) + 500}", "logging.debug=perhaps")
+    checks.that("a setting is taken back, and its effect is admitted", "has acted on them" in done.stderr and get(node, "totem.token") == token, done)
+    done = ctl("create", "quorum.cancel_wait_for_all=1", "logging.debug=perhaps")
+    checks.that("a change of quorum waits for all others", "everything is as it was" in done.stderr, done)
     ctl("create", "shop.item[1].n=2", "shop.item[2].n=3")
     done = ctl("delete", "shop.item[0]", "shop.item[1]", "shop.item[1].n")
     checks.that("all paths of a deletion mean what was there before it", done.returncode == 0 and ctl("get", "shop.item").stdout == "shop.item.n=3\n", done)

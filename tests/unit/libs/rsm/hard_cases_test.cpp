@@ -310,9 +310,12 @@ TEST(Rsm, AStrayReplicaNeitherStopsNorFeedsTheRealOnes) {
 
 TEST(Rsm, AReplicaSaysWhatItWaitsFor) {
     World w(3, true);
+    w.settings.group = "ledger";
     w.start(1), w.start(4);
     w.run(seconds(3));
-    EXPECT_TRUE(says(w[1].reason, "the first start needs a replica on every node, and none runs on nodes 2, 3;"));
+    EXPECT_EQ(w[1].replica->obstacle(),
+              "the first start needs a replica on every node, and none runs on nodes 2, 3; only if this group has never "
+              "had a state, you can run \"motetctl rsm found ledger\" on the node whose data is to count");
     EXPECT_NE(w[4].replica->obstacle().find("this is node 4, which is not in"), std::string::npos);
     w.start(2), w.start(3);
     w.write(1, 1);

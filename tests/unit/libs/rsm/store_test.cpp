@@ -1,7 +1,9 @@
 // A directory after a power cut, and after damage: what is read is what was written, or it is set aside.
 #include "libs/rsm/store.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -172,6 +174,8 @@ TEST_F(RsmStore, HasOneReplicaAlsoWithinAProcessAndWhileItsFilesAreCopied) {
         Stored stored;
         return static_cast<int>(Store().open(path, kFresh, stored));
     };
+    const UniqueFd callers(::open(path.c_str(), O_RDONLY | O_DIRECTORY));
+    ASSERT_EQ(flock(callers.get(), LOCK_EX), 0) << "as under flock(1), which keeps no replica out";
     constexpr int kInUse = static_cast<int>(Store::Opened::in_use);
     {
         Store first;
@@ -185,6 +189,8 @@ TEST_F(RsmStore, HasOneReplicaAlsoWithinAProcessAndWhileItsFilesAreCopied) {
         EXPECT_EQ(in_child([&] { return first.is_inherited() ? 7 : 0; }), 7);
         EXPECT_FALSE(first.is_inherited());
         fs::remove(path / "lock");
+        Store shown;
+        EXPECT_TRUE(shown.inspect(path, stored) == Store::Read::whole && shown.in_use());
         EXPECT_EQ(open(), kInUse);
     }
     EXPECT_EQ(open(), 0);
