@@ -50,7 +50,7 @@ help:
 	@echo "make check-sanitized the unit tests and the simulator under the sanitizers"
 	@echo "make model           the deep search of the quorum decision, most of an hour"
 	@echo "make lint-all        static analysis of all sources, not only of the changed ones"
-	@echo "make check-release   the gate of a release, for some hours; docs/internals/testing.md"
+	@echo "make check-release   the gate of a release, two and a half hours; docs/internals/testing.md"
 	@echo "                     says which of these suites it runs, and when the others are due"
 	@echo "make bench           speed, side by side with Corosync where it is installed"
 	@echo "make bench-rdma      speed over RDMA against UDP, on an emulated machine"
