@@ -3,7 +3,6 @@
 same formats in force."""
 
 import os
-import re
 import shutil
 import signal
 import subprocess
@@ -20,7 +19,7 @@ PROGRAMS = ["motet", *(f"motet-{name}" for name in "admin confdb config cpg flig
 LIBRARY = "libmotet-service.so.0"
 FILES = {**{name: binary(name) for name in PROGRAMS}, LIBRARY: f"{BUILD}/libs/worker/.libs/{LIBRARY}"}
 MARK = subprocess.run([binary("motet"), "--inner-formats"], capture_output=True, text=True, timeout=30, check=True).stdout.strip()
-OTHER = re.sub(r"\d", "0", MARK)
+OTHER = MARK.replace("inner", "other")  # not its end, which the linker shares with shorter texts such as the default "2"
 WORKERS = ("cpg", "confdb", "quorum", "sam", "admin")
 EXTRA = f"""quorum: {{provider: corosync_votequorum, two_node: 1}}
 services:
