@@ -103,7 +103,7 @@ void Replica::prepare_founding() {
         fail("the application's save has failed");
 }
 
-// A founder needs the vote of each replica that it lists and hears. So this also stops one that does not compare.
+// A founder needs the vote of each replica that it lists and hears.
 bool Replica::accepts_founder(const Report& candidate) const {
     if (!candidate.offer || is_named()) return false;
     return candidate.offer->named || (!digest_.empty() && candidate.offer->digest == digest_);

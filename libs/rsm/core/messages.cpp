@@ -7,6 +7,10 @@ namespace motet::rsm {
 namespace {
 
 constexpr std::uint32_t kMagic = 0x314d5352;  // "RSM1"
+// A report with an open offer has a type of its own. A replica that would not compare data cannot read it, and founds
+// nothing while a member of the group seems silent.
+constexpr std::uint32_t kOfferType = 10;
+static_assert(std::variant_size_v<Body> == kOfferType);
 
 // Each body names its fields once, for both directions.
 template <class T, class F>
@@ -88,9 +92,12 @@ bool get_body(Reader& in, std::size_t type, Body& body) {
 Bytes encode(const Message& message) {
     Bytes bytes;
     Writer out(bytes);
-    putter(out)(kMagic, static_cast<std::uint32_t>(message.body.index()), message.from, message.origin, message.term);
+    const Report* report = std::get_if<Report>(&message.body);
+    const bool open = report != nullptr && report->offer && report->offer->open;
+    const auto type = open ? kOfferType : static_cast<std::uint32_t>(message.body.index());
+    putter(out)(kMagic, type, message.from, message.origin, message.term);
     std::visit([&out](const auto& body) { fields(body, putter(out)); }, message.body);
-    if (const Report* report = std::get_if<Report>(&message.body)) {
+    if (report != nullptr) {
         put(out, report->nodes);
         out.u64(report->generation);
         if (report->offer) fields(*report->offer, putter(out));
@@ -105,10 +112,12 @@ std::optional<Message> decode_message(ByteView bytes) {
     Message message;
     std::uint32_t magic = 0, type = 0;
     if (!getter(in)(magic, type, message.from, message.origin, message.term) || magic != kMagic) return std::nullopt;
-    if (message.from == 0 || message.term > kTermMax || !get_body(in, type, message.body)) return std::nullopt;
+    if (message.from == 0 || message.term > kTermMax) return std::nullopt;
+    if (!get_body(in, type == kOfferType ? 0 : type, message.body)) return std::nullopt;
     if (Report* report = std::get_if<Report>(&message.body)) {
         if (!get(in, report->nodes) || !getter(in)(report->generation)) return std::nullopt;
         if (in.remaining() != 0 && !fields(report->offer.emplace(), getter(in))) return std::nullopt;
+        if (report->offer) report->offer->open = type == kOfferType;
     }
     return message;
 }

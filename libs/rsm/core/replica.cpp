@@ -107,6 +107,7 @@ void Replica::on(Member from, const Message& message, const Report& report) {
 
 Report Replica::report() const {
     const bool behind = leader_ && match_ < leader_last_;
+    const bool open = !leader_ && !node_where([](const Peer& peer) { return peer.report.last != 0; });
     return {.role = role_,
             .led = leader_.has_value(),
             .caught_up = leader_ && !behind,
@@ -124,7 +125,7 @@ Report Replica::report() const {
             .checksum = checksum_,
             .nodes = wanted(),
             .generation = is_recovered(log_.config().origin) ? log_.config().generation : 0,
-            .offer = empty() ? Offer{is_named(), digest_} : Offer{}};
+            .offer = empty() ? Offer{is_named(), digest_, open} : Offer{}};
 }
 
 // Only what is durable is said, and counted as this replica's own vote.

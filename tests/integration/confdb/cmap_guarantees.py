@@ -112,7 +112,7 @@ def motetctl(checks, node):
     checks.that("set makes no objects", ctl("set", "none.key=8").returncode == 1)
     checks.that("a type is kept", ctl("set", "totem.token=1500").returncode == 0 and "(u32) = 1500" in tool(node, "-g", "totem.token").stdout and
                 ctl("set", "totem.token=words").returncode == 1)
-    checks.that("dump shows the tree", ctl("dump", "one").stdout == "one.two.key=8\none.other\n#type object one.other\n", ctl("dump", "one").stdout)
+    checks.that("dump shows the tree", ctl("dump", "one").stdout == "one.two.key=8\none.other\n#type object one.other\n#type str\n", ctl("dump", "one").stdout)
     checks.that("and as JSON", '"path":"one.two.key","type":"str","value":"8"' in ctl("dump", "one", "--json").stdout, ctl("dump", "one", "--json").stdout)
     made, got = ctl("create", "-shop.mode=open", "--", "--other.key=1"), ctl("get", "-shop.mode", "--", "--other.key")
     checks.that("a path may begin with a dash", got.stdout == "-shop.mode=open\n--other.key=1\n", (made, got))
@@ -123,7 +123,7 @@ def motetctl(checks, node):
     with open(path, "w") as f:
         f.write("# comment\nloaded.a=1\nloaded.b.c=two words\n")
     checks.that("load reads lines", ctl("load", path).returncode == 0 and get(node, "loaded.b.c") == "two words")
-    checks.that("a final dot changes no path", ctl("dump", "loaded.").stdout == ctl("get", "loaded.").stdout == ctl("dump", "loaded").stdout)
+    checks.that("a final dot changes no path", ctl("dump", "loaded.").stdout == ctl("get", "loaded.").stdout + "#type str\n" == ctl("dump", "loaded").stdout)
     told = pathlib.Path(node.cluster.file("told"))
     with told.open("w") as f:
         watch = node.client("motetctl", "confdb", "watch", "loaded.", stdin=subprocess.PIPE, stdout=f)
@@ -185,6 +185,7 @@ def round_trip(checks, node, ctl):
     checks.that("a dump shows each value in its type", odd.returncode == 0 and shown <= set(dump.split("\n")), (odd, dump))
     checks.that("also as JSON", len(json.loads(ctl("--json", "dump", "kept").stdout)) == len(values) + 7)
     file = node.cluster.write("dump", dump)
+    tool(node, "-s", "kept.key6", "u32", "1")
     for where, words in (("over other values", ["set", "kept.key0=1", "kept.key7=x", "kept.twin[1].n=0"]), ("into an empty tree", ["delete", "kept"])):
         done = [ctl(*words), ctl("load", file)]
         same = ctl("dump", "kept").stdout == dump and tool(node, "-b", "kept.").stdout == flat

@@ -148,6 +148,14 @@ def refusals(group: Group) -> None:
         group.replicas[1].kill()
 
 
+def names_a_stranger(cluster: Cluster) -> None:
+    stranger = Replica(cluster.node(3), "--nodes", 2)
+    wait_for("its reason", lambda: stranger.was_told("not in `nodes`"), 30, stranger.told)
+    done = cluster.node(3).ctl("rsm", "found", "rsmload")
+    checks.that("a node that is not listed cannot be named", done.returncode == 1 and "does not list" in done.stderr, done)
+    stranger.kill()
+
+
 def exceptions(cluster: Cluster) -> None:
     for callback in ("apply", "save", "restore", "done", "status"):
         said = cluster.node(1).run("rsm_throws", callback, cluster.file(f"throws-in-{callback}")).stdout
@@ -162,6 +170,7 @@ with Cluster(len(NODES), extra=f"uidgid:\n  - {{uid: {MEMBER}, role: member, cpg
     replicas = Group(nodes)
     refusals(replicas)
     exceptions(nodes)
+    names_a_stranger(nodes)
     written = grows(replicas)
     founder_is_wiped(replicas, written)
     donors_are_damaged(replicas, written)

@@ -87,6 +87,13 @@ class Run:
             self.replicas[number].kill()
         if 1 in others:
             self.start(others.pop(0), "--nodes", 1, "--voters", len(self.nodes))
+            wait_for("the other release to wait", lambda: self.replicas[1].was_told("does not answer"), 60, self.replicas[1].told)
+            time.sleep(3)
+            checks.that("also beside a list of one in the other release", self.data() == before, (before, self.data()))
+            for number in self.with_files:
+                self.replicas[number].kill()
+            wait_for("its state", lambda: self.replicas[1].last()[0] == "primary", 60, self.replicas[1].told)
+            others += self.with_files
         else:
             named = self.cluster.node(founder).ctl("rsm", "found", "rsmload", timeout=60)
             checks.that("until the founder is named", named.stdout == f"rsmload: node {founder} has founded the state\n", named)

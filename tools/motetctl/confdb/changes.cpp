@@ -137,6 +137,7 @@ Status ConfdbChanges::load(const std::string& file_name, std::string_view text) 
             types[line.substr(blank + 1) + (type == "object" ? "" : "=")] = type;
         }
     }
+    const auto other_type = std::ranges::contains(lines, kOthersAreStrings) ? std::optional(Type::text) : std::nullopt;
     std::size_t number = 0;
     for (const std::string& line : lines) {
         ++number;
@@ -150,7 +151,7 @@ Status ConfdbChanges::load(const std::string& file_name, std::string_view text) 
         Status checked = Error{"PATH=VALUE is needed"};
         if (equals != std::string::npos) {
             const auto said = types.find(path + "=");
-            const std::optional<Type> type = said == types.end() ? std::nullopt : tree_text::type_named(said->second);
+            const std::optional<Type> type = said == types.end() ? other_type : tree_text::type_named(said->second);
             checked = check_key(path, tree_text::unescaped(line.substr(equals + 1)), true, type, true);
         } else if (types.contains(path)) {
             checked = assign(path, true);

@@ -54,5 +54,7 @@ private:
 
 // The line of a dump that tells `load` what a path is, if that is no string: the name of a type, or "object".
 std::string type_line(std::string_view type, const std::string& path);
+// Without this line, a key that has none of those keeps the type that it has.
+inline constexpr const char* kOthersAreStrings = "#type str";
 
 }  // namespace motet::ctl

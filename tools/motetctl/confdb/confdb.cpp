@@ -68,6 +68,7 @@ private:
         if (!json_) {
             std::printf(key.value ? "%s=%s\n" : "%s\n", printable(path).c_str(), text.c_str());
             if (command_ == "dump" && type != "str") types_ += type_line(type, printable(path));
+            has_strings_ = has_strings_ || (command_ == "dump" && type == "str");
             return;
         }
         JsonWriter entry;
@@ -83,6 +84,7 @@ private:
     void flush() {
         if (json_ && (command_ == "dump" || command_ == "get")) std::printf("[%s]\n", entries_.c_str());
         std::fputs(types_.c_str(), stdout);
+        if (has_strings_) std::puts(kOthersAreStrings);
     }
 
     int print(const std::string& path, bool key_too) {
@@ -210,6 +212,7 @@ private:
     const std::vector<std::string> words_;
     const bool json_;
     std::string entries_, types_;
+    bool has_strings_ = false;
     std::unordered_map<hdb_handle_t, std::string> paths_, earlier_paths_;
     std::size_t paths_noted_ = 0;
     Patience patience_{"motetctl", tools::Limit::kBrief_ms};

@@ -83,6 +83,8 @@ private:
             outcome_ = error("the replica on node %u has a state already, which stays as it is", node);
         else if (!report.offer)
             outcome_ = error("libmotet-rsm on node %u does not compare data; upgrade it there first", node);
+        else if (node == node_ && !std::ranges::contains(report.nodes, node))
+            outcome_ = error("this is node %u, which its replica does not list; name a node of that list", node);
         accepted_ = accepted_ || (node == node_ && report.offer && report.offer->named);
     }
 

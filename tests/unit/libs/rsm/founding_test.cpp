@@ -123,6 +123,7 @@ TEST(RsmFounding, AReplicaThatDoesNotCompareGetsNoVoteAndIsWaitedFor) {
     w.on_send = [](const Message& message) {
         const Report* report = std::get_if<Report>(&message.body);
         EXPECT_TRUE(report == nullptr || report->vote == 0);
+        EXPECT_GT(encode(message).at(4), 8) << "such a replica reads the types up to this one";
     };
     for (const NodeId node : {2U, 3U}) w[node].inbox.emplace_back(std::vector{other, w[2].self, w[3].self});
     for (Term term = 1; term <= 100; ++term) {
