@@ -49,7 +49,9 @@ void print_version() {
 #endif
     std::printf(
         "Corosync Cluster Engine, version '%s'\nMotet %s, in its place\n\n"
-        "Built-in features: monitoring watchdog systemd\nAvailable crypto models: %s\nAvailable compression models: %s\n",
+        "Built-in features: monitoring watchdog systemd udpu\nAvailable crypto models: %s\n"
+        "Available crypto ciphers: none aes256 aes192 aes128\nAvailable crypto hashes: none md5 sha1 sha256 sha384 sha512\n"
+        "Available compression models: %s\n",
         kCorosyncVersion, version(), crypto.c_str(), compression.c_str());
 }
 

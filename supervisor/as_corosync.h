@@ -6,9 +6,6 @@
 
 namespace motet::supervisor {
 
-// The release whose protocols, libraries and tools Motet answers to; pcs and crmsh decide by it what a node can do.
-inline constexpr const char* kCorosyncVersion = "3.1.9";
-
 bool called_as_corosync(const char* program);
 // Fills `out`, or ends here with an exit code: the version or the usage has been printed.
 std::optional<int> corosync_options(int argc, char** argv, Options& out);

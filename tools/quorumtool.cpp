@@ -1,5 +1,5 @@
 // corosync-quorumtool: who is in the cluster, may it act, and the few things an administrator can change about that. Options,
-// output and exit codes are those of Corosync 3.1's tool, which scripts read.
+// output and exit codes are those of Corosync's tool, which scripts read.
 #include <corosync/cfg.h>
 #include <corosync/cmap.h>
 #include <corosync/quorum.h>
@@ -23,12 +23,10 @@
 #include <string>
 #include <vector>
 
+#include "libs/base/format.h"
 #include "libs/base/text.h"
+#include "libs/base/version.h"
 #include "tools/limit.h"
-
-#ifndef MOTET_COROSYNC_VERSION
-#define MOTET_COROSYNC_VERSION "3.1.7"
-#endif
 
 namespace {
 
@@ -37,7 +35,7 @@ constexpr int kTriesMax = 10;                // of a connection that is told to 
 constexpr unsigned kTryPauseUs = 200'000;
 constexpr unsigned kNodesMax = 4096;         // of the node list and of a membership
 
-enum class Action { status, list, monitor, expected, votes, unregister };
+enum class Action { status, list, monitor, watch, expected, votes, unregister, extra_info };
 enum class Order { address, id, name };
 
 struct Options {
@@ -46,6 +44,8 @@ struct Options {
     bool all_names = false, addresses = false, hexadecimal = false, qdevice_column = false;
     unsigned expected = 0, votes = 0;
     unsigned nodeid = 0;
+    bool watches_quorum = false, watches_extra_info = false;
+    const char* extra_info = nullptr;
 };
 
 // The last quorum notification.
@@ -61,6 +61,20 @@ void on_quorum(quorum_handle_t, uint32_t quorate, quorum_ring_id ring, uint32_t 
     seen.quorate = quorate != 0;
     seen.ring = ring;
     seen.members.assign(members, members + entries);
+}
+
+std::string extra_info_text(const void* info, uint32_t size) {
+    const std::string_view bytes(static_cast<const char*>(info), size);
+    if (bytes.empty()) return "<unset>";
+    const std::string_view text = bytes.substr(0, size - 1);
+    if (bytes.back() == '\0' && std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; })) return std::string(text);
+    std::string out = motet::formatted("{} bytes: ", size);
+    for (const char byte : bytes) out += motet::formatted("{:02X} ", static_cast<unsigned char>(byte));
+    return out;
+}
+
+void on_extra_info(votequorum_handle_t, uint64_t, uint32_t node, uint32_t size, void* info) {
+    std::printf("%10" PRIu32 " %s\n", node, extra_info_text(info, size).c_str());
 }
 
 template <class Call>
@@ -88,6 +102,8 @@ public:
             case Action::status: return status();
             case Action::list: return list();
             case Action::monitor: return monitor();
+            case Action::watch: return watch();
+            case Action::extra_info: return set_extra_info();
             case Action::expected: return set_expected();
             case Action::votes: return set_votes();
             case Action::unregister: return unregister();
@@ -110,8 +126,8 @@ private:
             return false;
         }
         if (type_ == QUORUM_SET && provider() == "corosync_votequorum") {
-            votequorum_callbacks_t votes{};
-            if (const cs_error_t e = patiently([&] { return votequorum_initialize(&votequorum_, &votes); }); e != CS_OK) {
+            const votequorum_model_v1_data_t votes{VOTEQUORUM_MODEL_V1, nullptr, nullptr, nullptr, on_extra_info};
+            if (const cs_error_t e = patiently([&] { return votequorum_model_initialize(&votequorum_, &votes); }); e != CS_OK) {
                 votequorum_ = 0;
                 std::fprintf(stderr, "Cannot initialize VOTEQUORUM service\n");
                 return false;
@@ -246,9 +262,17 @@ private:
             if (votes && known) std::printf("%10u ", info.node_votes);
             if (votes && !known) std::printf("       ??? ");
             if (device) std::printf("%10s ", device_text(info.flags).c_str());
-            std::printf("%s%s\n", row.name.c_str(), row.id == local ? " (local)" : "");
+            const bool has_more = device && (info.flags & VOTEQUORUM_INFO_QDEVICE_HAS_EXTRA_INFO) != 0;
+            std::printf("%s%s%s\n", row.name.c_str(), has_more ? extra_info_of(row.id).c_str() : "", row.id == local ? " (local)" : "");
         }
         if (votes && own.qdevice_name[0] != '\0') show_device(own, device);
+    }
+
+    std::string extra_info_of(std::uint32_t node) const {
+        char info[VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE];
+        uint32_t size = 0;
+        if (votequorum_get_qdevice_extra_info(votequorum_, node, &size, info) != CS_OK) return "";
+        return motet::formatted(" [{}]", extra_info_text(info, size));
     }
 
     void show_device(const votequorum_info& own, bool device_column) const {
@@ -333,6 +357,36 @@ private:
         }
     }
 
+    int watch() {
+        if (type_ == QUORUM_FREE) return std::printf("\nQuorum is not configured - cannot monitor\n"), kFailure;
+        pollfd sources[2] = {{-1, POLLIN, 0}, {-1, POLLIN, 0}};
+        cs_error_t e = quorum_fd_get(quorum_, &sources[0].fd);
+        if (e == CS_OK) e = quorum_trackstart(quorum_, CS_TRACK_CHANGES);
+        if (e == CS_OK && votequorum_ != 0 && options_.watches_extra_info) {
+            e = votequorum_fd_get(votequorum_, &sources[1].fd);
+            if (e == CS_OK) e = votequorum_trackstart(votequorum_, 0, CS_TRACK_CHANGES);
+        }
+        if (e != CS_OK) return std::fprintf(stderr, "Unable to start quorum status tracking: %s\n", cs_strerror(e)), kFailure;
+        std::printf("Watching for updates:\n");
+        while (e == CS_OK || e == CS_ERR_TRY_AGAIN) {
+            if (std::fflush(stdout) != 0 || (poll(sources, 2, -1) < 0 && errno != EINTR)) return kFailure;
+            seen.heard = false;
+            e = sources[0].revents != 0 ? quorum_dispatch(quorum_, CS_DISPATCH_ONE_NONBLOCKING)
+                : sources[1].revents != 0 ? votequorum_dispatch(votequorum_, CS_DISPATCH_ONE_NONBLOCKING) : CS_OK;
+            if (seen.heard && options_.watches_quorum) std::puts(seen.quorate ? "Quorate" : "Not quorate");
+        }
+        return std::fprintf(stderr, "Unable to dispatch quorum status: %s\n", cs_strerror(e)), kFailure;
+    }
+
+    int set_extra_info() {
+        if (!needs_votes()) return kFailure;
+        const char* const text = options_.extra_info;
+        const cs_error_t e = votequorum_set_qdevice_extra_info(votequorum_, text != nullptr ? static_cast<uint32_t>(std::strlen(text) + 1) : 0, text);
+        if (e == CS_OK) return kOk;
+        std::fprintf(stderr, "Failed to set extra info %s\n", cs_strerror(e));
+        return kFailure;
+    }
+
     bool needs_votes() const {
         if (votequorum_ != 0) return true;
         std::fprintf(stderr, "quorum.provider is not corosync_votequorum: there are no votes here\n");
@@ -390,6 +444,9 @@ int usage(const char* program) {
         "    -n <nodeid>    the node that -v is about (default: this one)\n"
         "    -e <expected>  set the expected votes of the cluster\n"
         "    -f             unregister the quorum device of this node\n"
+        "    -W <q|x|qx>    print each change of quorum (q), or of a device's extra information (x)\n"
+        "    -X <text>      set the extra information of this node's quorum device\n"
+        "    -C             clear it\n"
         "    -h             this text\n"
         "    -V             the version\n"
         "\n"
@@ -416,12 +473,24 @@ bool number(const char* text, unsigned& out) {
 
 int main(int argc, char** argv) {
     Options options;
-    for (int c; (c = getopt(argc, argv, "aVHslmfe:v:hin:o:p")) != -1;) {
+    for (int c; (c = getopt(argc, argv, "aVHslmfe:v:hin:o:pW:X:C")) != -1;) {
         switch (c) {
             case 's': options.action = Action::status; break;
             case 'l': options.action = Action::list; break;
             case 'm': options.action = Action::monitor; break;
             case 'f': options.action = Action::unregister; break;
+            case 'X':
+            case 'C':
+                options.action = Action::extra_info;
+                options.extra_info = c == 'X' ? optarg : nullptr;
+                break;
+            case 'W':
+                options.action = Action::watch;
+                options.watches_quorum |= std::strchr(optarg, 'q') != nullptr;
+                options.watches_extra_info |= std::strchr(optarg, 'x') != nullptr;
+                if (options.watches_quorum || options.watches_extra_info) break;
+                std::fprintf(stderr, "Invalid watch option. valid watch options are q(quorum) or x(qdevice extra info)\n");
+                return kFailure;
             case 'a': options.all_names = true; break;
             case 'i': options.addresses = true; break;
             case 'H': options.hexadecimal = true; break;
@@ -455,12 +524,12 @@ int main(int argc, char** argv) {
                     return kFailure;
                 }
                 break;
-            case 'V': std::printf("corosync-quorumtool version: %s\n", MOTET_COROSYNC_VERSION); return kOk;
+            case 'V': std::printf("corosync-quorumtool version: %s\n", motet::kCorosyncVersion); return kOk;
             case 'h': usage(argv[0]); return kOk;
             default: return usage(argv[0]);
         }
     }
     std::optional<motet::tools::Limit> limit;
-    if (options.action != Action::monitor) limit.emplace("corosync-quorumtool");
+    if (options.action != Action::monitor && options.action != Action::watch) limit.emplace("corosync-quorumtool");
     return Tool(options).run();
 }

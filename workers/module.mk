@@ -6,7 +6,7 @@ workers_cpg_libcore_la_SOURCES = workers/cpg/core.cpp workers/cpg/core_groups.cp
 noinst_LTLIBRARIES += workers/quorum/libcore.la
 workers_quorum_libcore_la_SOURCES = workers/quorum/core/clients.cpp workers/quorum/core/compare.cpp workers/quorum/core/core.cpp \
 	workers/quorum/core/core.h workers/quorum/core/count.cpp workers/quorum/core/count.h workers/quorum/core/device.cpp \
-	workers/quorum/core/files.cpp workers/quorum/core/files.h workers/quorum/core/holding.cpp workers/quorum/core/leases.cpp \
+	workers/quorum/core/extra_info.cpp workers/quorum/core/files.cpp workers/quorum/core/files.h workers/quorum/core/holding.cpp workers/quorum/core/leases.cpp \
 	workers/quorum/core/report.cpp workers/quorum/core/tally.cpp workers/quorum/core/tally.h \
 	workers/quorum/core/voters.h workers/quorum/core/voting.cpp workers/quorum/core/voting.h
 

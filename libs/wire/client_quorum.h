@@ -9,6 +9,7 @@
 namespace motet::wire::quorum_client {
 
 inline constexpr std::uint32_t kDeviceNameSize = 255;  // NUL included, as in the public header
+inline constexpr std::uint32_t kExtraInfoMax = 4096;   // likewise
 
 enum class Interface : std::uint32_t { none = 0, quorum = 1, votequorum = 2 };   // none: not yet opened
 
@@ -31,11 +32,14 @@ enum class Request : std::uint16_t {
     cancel_wait_for_all = 14, // empty; reply: on behalf of an administrator
     // Of both:
     lease = 15,          // empty; reply: Reply + LeaseReply
+    // Of votequorum only:
+    set_extra_info = 16, // its bytes; reply
+    get_extra_info = 17, // u32 node; reply: Reply + ExtraInfoReply
 };
 
 struct OpenRequest {
     Interface interface = Interface::quorum;
-    std::uint32_t model = 0;       // of libquorum: 0 or 1
+    std::uint32_t model = 0;       // 0 or 1
 };
 struct TrackRequest {
     std::uint64_t context = 0;     // of votequorum: comes back with each event
@@ -78,10 +82,16 @@ struct InfoReply {
 };
 static_assert(sizeof(InfoReply) == 292);
 
+struct ExtraInfoReply {
+    std::uint32_t size = 0;
+    std::uint8_t bytes[kExtraInfoMax] = {};
+};
+
 // InfoReply::flags
 inline constexpr std::uint32_t kInfoTwoNode = 1, kInfoQuorate = 2, kInfoWaitForAll = 4, kInfoLastManStanding = 8,
                                kInfoAutoTieBreaker = 16, kInfoAllowDownscale = 32, kInfoQdeviceRegistered = 64,
-                               kInfoQdeviceAlive = 128, kInfoQdeviceCastVote = 256, kInfoQdeviceMasterWins = 512;
+                               kInfoQdeviceAlive = 128, kInfoQdeviceCastVote = 256, kInfoQdeviceMasterWins = 512,
+                               kInfoQdeviceHasExtraInfo = 1024;
 
 enum class Event : std::uint16_t {
     quorum = 1,           // RingEvent, members
@@ -89,6 +99,7 @@ enum class Event : std::uint16_t {
     vote_quorum = 3,      // VoteEvent, pairs of node and state
     vote_nodelist = 4,    // VoteEvent, nodes
     vote_expected = 5,    // VoteEvent
+    vote_extra_info = 6,  // VoteEvent with the node in `rep`, and `value` bytes in `entries` words: only to model 1
 };
 struct RingEvent {
     std::uint64_t seq = 0;

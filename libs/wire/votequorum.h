@@ -15,7 +15,7 @@ enum class Function : std::uint32_t {
     reconfigure = 1,
     qdevice_reg = 2,
     qdevice_reconfigure = 3,
-    extra_info = 4,  // only after Corosync 3.1.7
+    extra_info = 4,  // Corosync 3.1 drops it with a warning
 };
 constexpr std::uint32_t id(Function function) {
     return message_id(Service::votequorum, static_cast<std::uint32_t>(function));

@@ -137,6 +137,8 @@ constexpr Rule kQuorum[] = {
     {type_of(Quorum::device_rename), "votequorum_qdevice_update", kAdmin, Also::nothing, Action::votes},
     {type_of(Quorum::device_poll), "votequorum_qdevice_poll", kAdmin},  // every few seconds
     {type_of(Quorum::device_master_wins), "votequorum_qdevice_master_wins", kAdmin, Also::nothing, Action::votes},
+    {type_of(Quorum::get_extra_info), "votequorum_get_qdevice_extra_info", kRead},
+    {type_of(Quorum::set_extra_info), "votequorum_set_qdevice_extra_info", kAdmin},  // a device may do so with each poll
     {type_of(Quorum::cancel_wait_for_all), "cancel_wait_for_all", kAdmin, Also::nothing, Action::votes},
 };
 

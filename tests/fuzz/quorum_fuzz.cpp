@@ -26,7 +26,7 @@ client::DeviceName device(Draw& draw) {
 void request(Rig& rig) {
     Draw& draw = rig.draw;
     const ConnId conn = rig.any_client();
-    const std::uint16_t type = draw.one_in(16) ? draw.u16() : static_cast<std::uint16_t>(1 + draw.below(14));
+    const std::uint16_t type = draw.one_in(16) ? draw.u16() : static_cast<std::uint16_t>(1 + draw.below(17));
     const auto number = [&] { return static_cast<std::uint32_t>(draw.number()); };
     Bytes payload;
     switch (static_cast<Request>(type)) {
@@ -34,6 +34,8 @@ void request(Rig& rig) {
             payload = record(client::OpenRequest{static_cast<client::Interface>(1 + draw.below(2)), draw.below(3)});
             break;
         case Request::track_start: payload = record(client::TrackRequest{draw.u8(), draw.below(8), 0}); break;
+        case Request::set_extra_info: payload = Bytes(draw.below(client::kExtraInfoMax + 2), 'x'); break;
+        case Request::get_extra_info:
         case Request::info: payload = record(draw.below(6)); break;
         case Request::set_expected: payload = record(number()); break;
         case Request::set_votes: payload = record(std::array<std::uint32_t, 2>{draw.below(6), number()}); break;

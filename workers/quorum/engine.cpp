@@ -131,7 +131,8 @@ Status QuorumEngine::restore(ByteView state) {
 
 bool QuorumEngine::is_pure_request(worker::ConnId, std::uint16_t type) const {
     using wire::quorum_client::Request;
-    return type == static_cast<std::uint16_t>(Request::info) || type == static_cast<std::uint16_t>(Request::lease);
+    return type == static_cast<std::uint16_t>(Request::info) || type == static_cast<std::uint16_t>(Request::lease) ||
+           type == static_cast<std::uint16_t>(Request::get_extra_info);
 }
 
 void QuorumEngine::submit(ByteView message) {

@@ -31,14 +31,14 @@ struct Connection {
 
 // See ask_link().
 inline cs_error_t ask(Connection& connection, wire::Request type, ByteView payload, std::span<std::uint8_t> more = {}) {
-    return ask_link<wire::Reply, sizeof(wire::InfoReply)>(*connection.link, static_cast<std::uint16_t>(type), payload, more);
+    return ask_link<wire::Reply, sizeof(wire::ExtraInfoReply)>(*connection.link, static_cast<std::uint16_t>(type), payload, more);
 }
 
 // Connects, says which interface is meant and puts the handle into the table.
 template <class T>
 cs_error_t open_connection(Handles<T>& table, std::unique_ptr<T> connection, const wire::OpenRequest& wish, std::uint64_t& handle,
                            std::uint32_t& quorum_type) {
-    constexpr std::uint32_t kRequestMax = 2 * sizeof(wire::DeviceName) + 16;
+    constexpr std::uint32_t kRequestMax = wire::kExtraInfoMax;
     if (const Outcome linked = ipc::ClientLink::connect("quorum", kRequestMax, connection->link); linked != Outcome::ok)
         return to_cs(linked);
     if (const cs_error_t told = ask(*connection, wire::Request::open, bytes_of(wish), room_of(quorum_type)); told != CS_OK)

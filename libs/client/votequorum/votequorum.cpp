@@ -9,7 +9,7 @@ namespace motet::client::quorum {
 namespace {
 
 struct VoteConnection : Connection {
-    votequorum_callbacks_t callbacks{};
+    votequorum_model_v1_data_t callbacks{};
     void* context = nullptr;
 };
 using Connections = Handles<VoteConnection>;
@@ -26,8 +26,9 @@ struct VoteNotice {
 
 bool keep(const ring::Record& record, VoteNotice& out) {
     const auto type = static_cast<wire::Event>(record.type);
-    if (type != wire::Event::vote_quorum && type != wire::Event::vote_nodelist && type != wire::Event::vote_expected) return false;
+    if (type < wire::Event::vote_quorum || type > wire::Event::vote_extra_info) return false;
     if (!copy(record, out.raw) || !split(out.raw.words, out.head, out.lists)) return false;
+    if (type == wire::Event::vote_extra_info && out.head.value > std::min<std::size_t>(out.lists.size_bytes(), wire::kExtraInfoMax)) return false;
     const std::size_t width = type == wire::Event::vote_quorum ? 2 : 1;
     return out.head.entries <= wire::kEntriesMax && out.lists.size() == out.head.entries * width;
 }
@@ -43,6 +44,10 @@ void tell(VoteConnection& c, votequorum_handle_t handle, const VoteNotice& notic
         case wire::Event::vote_nodelist:
             if (c.callbacks.votequorum_nodelist_notify_fn != nullptr)
                 c.callbacks.votequorum_nodelist_notify_fn(handle, event.context, {event.rep, event.seq}, event.entries, notice.lists.data());
+            return;
+        case wire::Event::vote_extra_info:
+            if (c.callbacks.votequorum_qdevice_extra_info_fn != nullptr)
+                c.callbacks.votequorum_qdevice_extra_info_fn(handle, event.context, event.rep, event.value, notice.lists.data());
             return;
         default:
             if (c.callbacks.votequorum_expectedvotes_notify_fn != nullptr)
@@ -65,6 +70,16 @@ cs_error_t request(votequorum_handle_t handle, wire::Request type, const T& payl
     return ref ? ask(*ref, type, bytes_of(payload)) : CS_ERR_BAD_HANDLE;
 }
 
+cs_error_t initialize(votequorum_handle_t* handle, const votequorum_model_v1_data_t& callbacks, std::uint32_t model) {
+    if (handle == nullptr) return CS_ERR_INVALID_PARAM;
+    return guarded([&] {
+        auto connection = std::make_unique<VoteConnection>();
+        connection->callbacks = callbacks;
+        std::uint32_t type = 0;
+        return open_connection(connections, std::move(connection), {wire::Interface::votequorum, model}, *handle, type);
+    });
+}
+
 }  // namespace
 }  // namespace motet::client::quorum
 
@@ -73,13 +88,14 @@ using namespace motet::client::quorum;
 extern "C" {
 
 cs_error_t votequorum_initialize(votequorum_handle_t* handle, votequorum_callbacks_t* callbacks) {
-    if (handle == nullptr) return CS_ERR_INVALID_PARAM;
-    return guarded([&] {
-        auto connection = std::make_unique<VoteConnection>();
-        if (callbacks != nullptr) connection->callbacks = *callbacks;
-        std::uint32_t type = 0;
-        return open_connection(connections, std::move(connection), {wire::Interface::votequorum, 0}, *handle, type);
-    });
+    const votequorum_callbacks_t given = callbacks != nullptr ? *callbacks : votequorum_callbacks_t{};
+    return initialize(handle, {VOTEQUORUM_MODEL_V1, given.votequorum_quorum_notify_fn, given.votequorum_expectedvotes_notify_fn,
+                               given.votequorum_nodelist_notify_fn, nullptr}, 0);
+}
+
+// Corosync does not look at the number of the model, so programs may leave it 0.
+cs_error_t votequorum_model_initialize(votequorum_handle_t* handle, const votequorum_model_v1_data_t* model) {
+    return initialize(handle, model != nullptr ? *model : votequorum_model_v1_data_t{}, 1);
 }
 
 cs_error_t votequorum_finalize(votequorum_handle_t handle) { return close_connection(connections, handle); }
@@ -161,6 +177,26 @@ cs_error_t votequorum_qdevice_master_wins(votequorum_handle_t handle, const char
     if (!name_of(name, wish.name)) return CS_ERR_INVALID_PARAM;
     wish.allow = allow != 0;
     return request(handle, wire::Request::device_master_wins, wish);
+}
+
+cs_error_t votequorum_get_qdevice_extra_info(votequorum_handle_t handle, unsigned int nodeid, uint32_t* ei_size, void* extra_info) {
+    if (ei_size == nullptr || extra_info == nullptr) return CS_ERR_INVALID_PARAM;
+    const Connections::Ref ref = connections.get(handle);
+    if (!ref) return CS_ERR_BAD_HANDLE;
+    wire::ExtraInfoReply reply;
+    const cs_error_t told = ask(*ref, wire::Request::get_extra_info, bytes_of(std::uint32_t{nodeid}), room_of(reply));
+    if (told != CS_OK) return told;
+    if (reply.size > sizeof reply.bytes) return CS_ERR_LIBRARY;
+    *ei_size = reply.size;
+    std::memcpy(extra_info, reply.bytes, reply.size);
+    return CS_OK;
+}
+
+cs_error_t votequorum_set_qdevice_extra_info(votequorum_handle_t handle, uint32_t ei_size, const void* extra_info) {
+    const Connections::Ref ref = connections.get(handle);
+    if (!ref) return CS_ERR_BAD_HANDLE;
+    const motet::ByteView info(static_cast<const std::uint8_t*>(extra_info), extra_info != nullptr ? ei_size : 0);
+    return info.size() > wire::kExtraInfoMax ? CS_ERR_INVALID_PARAM : ask(*ref, wire::Request::set_extra_info, info);
 }
 
 }  // extern "C"

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import functools
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -62,6 +64,21 @@ def need_knet() -> None:
 def has_corosync() -> bool:
     """Motet installs a link of the same name, which does not count."""
     return os.access(COROSYNC, os.X_OK) and os.path.basename(os.path.realpath(COROSYNC)) != "motet"
+
+
+@functools.cache
+def _corosync_version() -> str:
+    return subprocess.run([COROSYNC, "-v"], capture_output=True, text=True, timeout=30, check=True).stdout if has_corosync() else ""
+
+
+def corosync_release() -> tuple[int, ...]:
+    """Of the installed one, as (3, 2)."""
+    return tuple(map(int, re.findall(r"version '(\d+)\.(\d+)", _corosync_version())[0]))
+
+
+def corosync_must_encrypt() -> bool:
+    """Such a build has only knet, and no clear text."""
+    return "enforce_encryption" in _corosync_version()
 
 
 def need_corosync() -> None:

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
 from . import verdict
-from .build import need_corosync, need_knet, need_namespaces
+from .build import corosync_must_encrypt, need_corosync, need_knet, need_namespaces
 from .loopback import Loopback
 from .namespaces import Namespaces
 from .node import LONG_NAMES, Node
@@ -107,6 +107,9 @@ class Cluster:
             need_namespaces()
         if "c" in self.kinds:
             need_corosync()
+        if "c" in self.kinds and corosync_must_encrypt() and (self.transport in ("udpu", "udp") or options.get("crypto") == "none"):
+            print(f"# this Corosync has only encrypted knet, which takes the place of {self.transport} in clear text", flush=True)
+            self.transport, options["crypto"] = "both" if self.transport == "both" else "knet", "aes256/sha256"
         if self.transport in ("knet", "both") and "m" in self.kinds:
             need_knet()
         self.dir = tempfile.mkdtemp(prefix="motet-test-")

@@ -222,6 +222,10 @@ COROSYNC_VOTEQUORUM_1.0 votequorum_setexpected
 COROSYNC_VOTEQUORUM_1.0 votequorum_setvotes
 COROSYNC_VOTEQUORUM_1.0 votequorum_trackstart
 COROSYNC_VOTEQUORUM_1.0 votequorum_trackstop
+COROSYNC_VOTEQUORUM_1.1 COROSYNC_VOTEQUORUM_1.1
+COROSYNC_VOTEQUORUM_1.1 votequorum_get_qdevice_extra_info
+COROSYNC_VOTEQUORUM_1.1 votequorum_model_initialize
+COROSYNC_VOTEQUORUM_1.1 votequorum_set_qdevice_extra_info
 (COROSYNC_VOTEQUORUM_1.0) votequorum_dispatch
 (COROSYNC_VOTEQUORUM_1.0) votequorum_fd_get
 (COROSYNC_VOTEQUORUM_1.0) votequorum_qdevice_master_wins

@@ -128,6 +128,8 @@ REQUESTS: dict[str, dict[str, tuple[int, bytes]]] = {
         "device_poll": (ADMIN, bytes(16) + DEVICE),
         "device_master_wins": (ADMIN, DEVICE + words(0)),
         "cancel_wait_for_all": (ADMIN, b""),
+        "set_extra_info": (ADMIN, b"info"),
+        "get_extra_info": (READ, words(1)),
     },
     "sam": {
         **{name: (MEMBER, b"") for name in ("enrol", "attach", "change", "beat", "data", "failed", "leave")},

@@ -148,6 +148,7 @@ void Core::track(ConnId conn, Client& c, std::uint64_t request, ByteView payload
         if (votes) {
             tell_vote_nodelist(conn, c);
             tell_vote_quorum(conn, c);
+            for (const auto& [node, info] : extra_info_) tell_extra_info(conn, c, node, info);
         } else {
             if (c.model == 1) tell_nodelist(conn, {}, {});
             tell_quorum(conn);
@@ -242,7 +243,7 @@ void Core::send_info(ConnId conn, std::uint64_t request, NodeId node) {
     info.highest_expected = voters.highest_expected();
     info.total_votes = votes_.total_votes();
     info.quorum = votes_.last().needed;
-    info.flags = info_flags(rule(), quorate(), flags);
+    info.flags = info_flags(rule(), quorate(), flags) | (extra_info_.contains(voter->id) ? client::kInfoQdeviceHasExtraInfo : 0);
     info.qdevice_votes = rule().has_witness() ? 1 : voters.device_votes;
     std::memcpy(info.qdevice_name, device.data(), std::min(device.size(), sizeof info.qdevice_name - 1));
     answer(conn, request, kOk, bytes_of(info));
@@ -286,8 +287,14 @@ void Core::vote_request(ConnId conn, client::Request type, std::uint64_t request
             pending_ = {conn, request};
             return;
         }
-        case client::Request::device_unregister:
-            return read(payload, name) ? say(votes_.unregister_device(text_of(name), *this)) : refuse();
+        case client::Request::device_unregister: {
+            if (!read(payload, name)) return refuse();
+            const Refusal refusal = votes_.unregister_device(text_of(name), *this);
+            if (refusal == Refusal::ok && extra_info_.erase(self()) != 0) send_extra_info();
+            return say(refusal);
+        }
+        case client::Request::set_extra_info: return say(set_extra_info(payload));
+        case client::Request::get_extra_info: return read(payload, number) ? answer_extra_info(conn, request, number) : refuse();
         case client::Request::device_rename: {
             client::DeviceName names[2];
             if (!read(payload, names)) return refuse();

@@ -37,6 +37,7 @@ void Core::on_votes(NodeId from, ByteView body, bool foreign_order) {
     if (change && change->parameter == static_cast<std::uint8_t>(vq::Parameter::expected_votes))
         comparison_.forget_others();
     if (!votes_.message(from, body, foreign_order, *this, comparison_.sender(from))) ++dropped_;
+    hear_extra_info(from, body, foreign_order);
 }
 
 void Core::judge() {

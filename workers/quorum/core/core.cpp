@@ -34,6 +34,8 @@ auto Core::with(Output& out, Call call) {
 Core::Core(NodeId self, const OwnFile& file) : timeout_(file.timeout), votes_(self, file.rule), comparison_(self, file) {}
 
 bool Core::is_valid() const {
+    const auto fits = [](const auto& info) { return !info.second.empty() && info.second.size() <= client::kExtraInfoMax; };
+    if (extra_info_.size() > kVotersMax || !std::ranges::all_of(extra_info_, fits)) return false;
     return comparison_.self() == self() && clients_.size() <= kClientsMax && !clients_.contains(0) &&
            std::max({members_.size(), settled_.size(), joined_.size(), left_.size(), decided_.members.size()}) <= kNodesMax &&
            decided_.states.size() <= 2 * (kVotersMax + 1) && is_plausible(timeout_) && is_plausible(late_since_) &&
@@ -107,6 +109,7 @@ void Core::on_complete(RingId, bool all_motet, Output& out) {
     all_motet_ = all_motet;
     // Without a provider there is no step for it, and a Corosync node would not know the service.
     with(out, [&] { state_terms(rule().provider == Provider::none); });
+    if (extra_info_.contains(self())) with(out, [&] { send_extra_info(); });
     // Corosync 3.1 keeps the needed votes in 8 bits.
     constexpr std::uint32_t kNarrowMax = 509;
     if (!all_motet && !warned_wide_ && votes_.last().expected() > kNarrowMax) {

@@ -1,5 +1,5 @@
 // Quorum as a service: who is in the ring, whether they may act, and who of the clients has to hear of it. Two of Corosync's
-// services live here, quorum (3) and votequorum (5). No clock, no I/O; messages between nodes are Corosync 3.1's
+// services live here, quorum (3) and votequorum (5). No clock, no I/O; messages between nodes are Corosync's
 // (libs/wire/votequorum.h), what clients say and hear is libs/wire/client_quorum.h.
 #pragma once
 #include <cstdint>
@@ -141,6 +141,14 @@ private:
     void tell_quorum(ConnId conn);
     void tell_vote_nodelist(ConnId conn, const Client& client);
     void tell_vote_quorum(ConnId conn, const Client& client);
+    // extra_info.cpp
+    Refusal set_extra_info(ByteView info);
+    void keep_extra_info(NodeId node, ByteView info);
+    ByteView extra_info_of(NodeId node) const;
+    void send_extra_info();
+    void hear_extra_info(NodeId from, ByteView body, bool foreign_order);
+    void tell_extra_info(ConnId conn, const Client& client, NodeId node, ByteView info);
+    void answer_extra_info(ConnId conn, std::uint64_t request, NodeId node);
     // report.cpp
     std::string why() const;
     std::string change() const;
@@ -177,6 +185,7 @@ private:
     std::map<ConnId, Client> clients_;
     PendingRegistration pending_;
     HeldPoll held_poll_;
+    std::map<NodeId, Bytes> extra_info_;   // none is empty
     // The quorum service's own view of rings.
     RingId ring_;
     std::vector<NodeId> members_, settled_, joined_, left_;
@@ -206,7 +215,7 @@ private:
     std::uint64_t dropped_ = 0;
 
     // What a successor of this process has to know.
-    MOTET_FIELDS(timeout_, votes_, comparison_, clients_, pending_, held_poll_, ring_, members_, settled_, joined_, left_, settled_ring_,
+    MOTET_FIELDS(timeout_, votes_, comparison_, clients_, pending_, held_poll_, extra_info_, ring_, members_, settled_, joined_, left_, settled_ring_,
                  decided_, leases_, lapsed_, stalled_, late_since_, held_until_, look_, noted_, vote_round_, in_step_, synchronised_,
                  peer_given_up_, all_motet_, warned_wide_, dropped_)
     bool is_valid() const;

@@ -99,6 +99,11 @@ public:
     Refusal rename_device(std::string_view from, std::string_view to, Effects& out) const;
     Refusal poll_device(std::string_view name, bool vote, RingId ring, Effects& out);
     Refusal master_wins(std::string_view name, bool allow, Effects& out);
+    // The others see it in the flags from the next message on.
+    void has_extra_info(bool has) {
+        local_.device_flags =
+            (local_.device_flags & ~wire::votequorum::kExtraInfo) | (has ? wire::votequorum::kExtraInfo : 0);
+    }
     bool device_registered() const { return local_.has(wire::votequorum::kQdeviceRegistered); }
     const std::string& device_name() const { return device_.name; }
     bool device_lags() const { return device_.awaited; }  // it has not voted on this ring

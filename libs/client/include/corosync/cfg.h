@@ -1,6 +1,6 @@
 /*
  * Configuration and control of the cluster engine: state of links and nodes, shutdown of this node with the consent of
- * its users, removal of a node, reload of the configuration. Source and binary compatible with Corosync 3.1. Link with
+ * its users, removal of a node, reload of the configuration. Source and binary compatible with Corosync 3.2. Link with
  * -lcfg.
  *
  * Rules of all calls, not repeated below:

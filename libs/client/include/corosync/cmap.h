@@ -1,6 +1,6 @@
 /*
  * The map of configuration and statistics of the local node: typed values under flat names such as "totem.token", and
- * notices of their changes. Source and binary compatible with Corosync 3.1. Link with -lcmap.
+ * notices of their changes. Source and binary compatible with Corosync 3.2. Link with -lcmap.
  *
  * The map is not replicated: a key that is set here is seen on no other node, and is lost when the node stops. A track is told
  * of each change once, in the order of the changes. Statistics are sampled instead.

@@ -1,5 +1,5 @@
 /*
- * Numbers of the services and limits of the cluster, as in Corosync 3.1.
+ * Numbers of the services and limits of the cluster, as in Corosync 3.2.
  */
 #ifndef CORODEFS_H_DEFINED
 #define CORODEFS_H_DEFINED

@@ -1,6 +1,6 @@
 /*
  * Types, constants and error codes shared by the client libraries of Motet. Source and binary compatible with
- * Corosync 3.1: same names, values and layouts. Link with libcorosync_common for the functions at the end.
+ * Corosync 3.2: same names, values and layouts. Link with libcorosync_common for the functions at the end.
  *
  * The libraries talk to the node whose runtime directory the variable MOTET_RUNTIME_DIR names. Without it, and in a set-uid
  * program, that is /run/motet.

@@ -1,6 +1,6 @@
 /*
  * Closed process groups: processes on several nodes join a group by name; members that stay together receive the same
- * messages and membership changes in the same order. Source and binary compatible with Corosync 3.1. Link with -lcpg.
+ * messages and membership changes in the same order. Source and binary compatible with Corosync 3.2. Link with -lcpg.
  *
  * The model is extended virtual synchrony. It orders messages; it does not keep the state of applications equal across a
  * partition. For replicated state see rsm_overview(3).

@@ -1,5 +1,5 @@
 /*
- * Quorum: may this part of the cluster act, and which nodes are in it. Source and binary compatible with Corosync 3.1. Link
+ * Quorum: may this part of the cluster act, and which nodes are in it. Source and binary compatible with Corosync 3.2. Link
  * with -lquorum.
  *
  * ## What quorum promises

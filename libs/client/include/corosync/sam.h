@@ -1,6 +1,6 @@
 /*
  * An application that comes back: the process that registers becomes the supervisor of a child that does the work, and starts
- * a new one when it fails, hangs or, if asked for, loses quorum. Source and binary compatible with Corosync 3.1. Link with -lsam.
+ * a new one when it fails, hangs or, if asked for, loses quorum. Source and binary compatible with Corosync 3.2. Link with -lsam.
  *
  * Order of calls: sam_initialize(), sam_register(), sam_start(), heartbeats, sam_stop(), sam_finalize(). There is one
  * application per process and no handle. Only sam_hc_send() may be called from several threads or from signal handlers.

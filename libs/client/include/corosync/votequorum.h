@@ -1,5 +1,5 @@
 /*
- * Votes: how many are expected, present and needed, and the quorum device. Source and binary compatible with Corosync 3.1.
+ * Votes: how many are expected, present and needed, and the quorum device. Source and binary compatible with Corosync 3.2.
  * Link with -lvotequorum. The service exists only with `quorum.provider: corosync_votequorum`.
  * quorum_overview(3) says what quorum promises.
  *
@@ -38,6 +38,7 @@ typedef uint64_t votequorum_handle_t;
 #define VOTEQUORUM_INFO_QDEVICE_ALIVE 128
 #define VOTEQUORUM_INFO_QDEVICE_CAST_VOTE 256
 #define VOTEQUORUM_INFO_QDEVICE_MASTER_WINS 512
+#define VOTEQUORUM_INFO_QDEVICE_HAS_EXTRA_INFO 1024
 
 /** The device in lists of nodes. */
 #define VOTEQUORUM_QDEVICE_NODEID 0
@@ -46,6 +47,8 @@ typedef uint64_t votequorum_handle_t;
 /** Milliseconds between polls after which a device is taken for dead, and the same during a change of membership. */
 #define VOTEQUORUM_QDEVICE_DEFAULT_TIMEOUT 10000
 #define VOTEQUORUM_QDEVICE_DEFAULT_SYNC_TIMEOUT 30000
+/** Bytes of a device's extra information, at most. */
+#define VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE 4096
 
 #define VOTEQUORUM_NODESTATE_MEMBER 1
 #define VOTEQUORUM_NODESTATE_DEAD 2
@@ -92,6 +95,20 @@ typedef struct {
     votequorum_nodelist_notification_fn_t votequorum_nodelist_notify_fn;
 } votequorum_callbacks_t;
 
+/** The device of a node has set its extra information, or has none any more: then `ei_size` is 0. */
+typedef void (*votequorum_qdevice_extra_info_fn_t)(votequorum_handle_t handle, uint64_t context, uint32_t nodeid, uint32_t ei_size,
+                                                   void *extra_info);
+
+typedef enum { VOTEQUORUM_MODEL_V1 = 1 } votequorum_model_t;
+
+typedef struct {
+    votequorum_model_t model;
+    votequorum_quorum_notification_fn_t votequorum_quorum_notify_fn;
+    votequorum_expectedvotes_notification_fn_t votequorum_expectedvotes_notify_fn;
+    votequorum_nodelist_notification_fn_t votequorum_nodelist_notify_fn;
+    votequorum_qdevice_extra_info_fn_t votequorum_qdevice_extra_info_fn;
+} votequorum_model_v1_data_t;
+
 /**
  * Connect. `callbacks` (copied) or any of them may be NULL.
  *
@@ -100,6 +117,12 @@ typedef struct {
  * @retval CS_ERR_LIBRARY    no engine runs here, or it does not count votes
  */
 cs_error_t votequorum_initialize(votequorum_handle_t *handle, votequorum_callbacks_t *callbacks);
+
+/**
+ * Connect like votequorum_initialize(), with a callback for the devices' extra information too. `model` (copied) or any of its
+ * callbacks may be NULL. When tracking starts, that callback is called for each node that has such information.
+ */
+cs_error_t votequorum_model_initialize(votequorum_handle_t *handle, const votequorum_model_v1_data_t *model);
 
 /** End the connection. A device registered through it stays registered. */
 cs_error_t votequorum_finalize(votequorum_handle_t handle);
@@ -173,6 +196,23 @@ cs_error_t votequorum_qdevice_poll(votequorum_handle_t handle, const char *name,
 
 /** Whether the part that has the device's vote stays quorate by it alone. Errors as votequorum_qdevice_unregister(). */
 cs_error_t votequorum_qdevice_master_wins(votequorum_handle_t handle, const char *name, unsigned int allow);
+
+/**
+ * Tell all nodes something about this node's device, such as its state. It changes no vote, and lasts until the device is
+ * unregistered. A size of 0, or NULL, clears it. Nodes of Corosync 3.1 do not get it.
+ *
+ * @retval CS_ERR_NOT_EXIST      no device is registered
+ * @retval CS_ERR_INVALID_PARAM  more than VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE bytes
+ */
+cs_error_t votequorum_set_qdevice_extra_info(votequorum_handle_t handle, uint32_t ei_size, const void *extra_info);
+
+/**
+ * What the device of a node has last set; `ei_size` becomes 0 if there is nothing. `extra_info` needs room for
+ * VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE bytes. Here 0 is not the local node.
+ *
+ * @retval CS_ERR_NOT_EXIST  the node was never seen
+ */
+cs_error_t votequorum_get_qdevice_extra_info(votequorum_handle_t handle, unsigned int nodeid, uint32_t *ei_size, void *extra_info);
 
 #ifdef __cplusplus
 }

@@ -223,6 +223,7 @@ TEST_F(Quorum, ListsThatClaimMoreOrLessThanTheyHave) {
     event(votes::Event::nodelist, with(votes::RingEvent{.members = 0xFFFFFFFF, .joined = 1, .left = 2}, 2), "a sum that wraps");
     event(votes::Event::nodelist, with(votes::RingEvent{.members = 1, .joined = 1, .left = 1}, 2), "two of three lists");
     event(votes::Event::vote_quorum, with(votes::VoteEvent{.entries = 0x80000001}, 2), "pairs that wrap");
+    event(votes::Event::vote_extra_info, with(votes::VoteEvent{.value = 9, .entries = 2}, 2), "more bytes than words");
     event(votes::Event::vote_quorum, with(votes::VoteEvent{.entries = 2}, 3), "one pair and a half");
     event(votes::Event::vote_nodelist, with(votes::VoteEvent{.entries = 0xFFFFFFFF}, 0), "many nodes, none there");
     event(votes::Event::vote_nodelist, with(votes::VoteEvent{.entries = 1}, 2), "a node behind");

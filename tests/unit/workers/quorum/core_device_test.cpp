@@ -145,6 +145,52 @@ TEST_F(Device, UnregisteredTakesItsVoteAndNameAlong) {
     EXPECT_EQ(registered(2, "other"), kOk);
 }
 
+class ExtraInfo : public Device {
+protected:
+    std::uint32_t set(std::string_view text) { return c.node(1).ask(kDevice, Request::set_extra_info, Bytes(text.begin(), text.end())); }
+    std::string known_to(NodeId id) {
+        EXPECT_EQ(c.node(id).ask(kDevice, Request::get_extra_info, record(NodeId{1})), kOk);
+        client::ExtraInfoReply reply;
+        std::memcpy(&reply, c.node(id).answer(kDevice).data(), sizeof reply);
+        return {reply.bytes, reply.bytes + reply.size};
+    }
+    bool is_flagged() { return (c.node(1).core.votes().flags() & vq::kExtraInfo) != 0; }
+};
+
+TEST_F(ExtraInfo, ReachesAllAndEndsWithTheDevice) {
+    EXPECT_EQ(set("early"), static_cast<std::uint32_t>(Refusal::not_exist));
+    ASSERT_EQ(registered(1), kOk);
+    EXPECT_EQ(set(std::string(client::kExtraInfoMax + 1, 'x')), static_cast<std::uint32_t>(Refusal::invalid_param));
+    ASSERT_EQ(set("first"), kOk);
+    EXPECT_EQ(known_to(1), "first");
+    c.deliver({1, 2});
+    EXPECT_EQ(known_to(2), "first");
+    EXPECT_TRUE(is_flagged());
+    for (const std::uint32_t model : {0U, 1U}) {
+        ASSERT_EQ(c.node(2).open(10 + model, client::Interface::votequorum, model), kOk);
+        c.node(2).track(10 + model, 2);
+        EXPECT_EQ(std::ranges::count(c.node(2).notes.events[10 + model], "info 1 first"), model);
+    }
+    ASSERT_EQ(c.node(1).ask(kDevice, Request::device_unregister, record(device_name("Qdevice"))), kOk);
+    c.deliver({1, 2});
+    EXPECT_EQ(known_to(1) + known_to(2), "");
+    EXPECT_FALSE(is_flagged());
+    EXPECT_NE(std::ranges::count(c.node(2).notes.events[11], "info 1 "), 0);
+}
+
+TEST_F(ExtraInfo, ANodeThatWasAwayLearnsOfAChangeAndOfTheEnd) {
+    ASSERT_EQ(registered(1), kOk);
+    for (const std::string_view text : {"first", "second", ""}) {
+        c.deliver({1, 2});
+        c.ring({1}), c.ring({2});
+        ASSERT_EQ(set(text), kOk);
+        c.deliver({1});
+        c.ring({1, 2});
+        c.deliver({1, 2});
+        EXPECT_EQ(known_to(2), text);
+    }
+}
+
 TEST_F(Device, OfTheMasterDecidesForItsPartition) {
     for (const NodeId id : {1u, 2u}) ASSERT_EQ(registered(id), kOk);
     ASSERT_EQ(poll(1, true, ring), kOk);

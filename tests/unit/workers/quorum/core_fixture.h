@@ -87,6 +87,8 @@ public:
             std::memcpy(&e, all.data(), sizeof e);
             in.skip(sizeof e);
             if (type == client::Event::vote_expected) line = "expected " + std::to_string(e.value);
+            if (type == client::Event::vote_extra_info)
+                line = "info " + std::to_string(e.rep) + " " + std::string(as_text(in.bytes(4 * e.entries)).substr(0, e.value));
             if (type == client::Event::vote_nodelist)
                 line = "vnodelist " + std::to_string(e.rep) + "." + std::to_string(e.seq) + " " + list_of(in, e.entries);
             if (type == client::Event::vote_quorum) line = "vquorum " + std::to_string(e.value) + " " + list_of(in, 2 * e.entries);
