@@ -24,7 +24,8 @@ function_pages = cfg_overview cmap_context_get cmap_context_set cmap_dec cmap_de
 	sam_warn_signal_set votequorum_context_get votequorum_context_set votequorum_dispatch votequorum_fd_get votequorum_finalize \
 	votequorum_getinfo votequorum_initialize votequorum_overview votequorum_qdevice_master_wins votequorum_qdevice_poll \
 	votequorum_qdevice_register votequorum_qdevice_unregister votequorum_qdevice_update votequorum_setexpected \
-	votequorum_setvotes votequorum_trackstart votequorum_trackstop
+	votequorum_setvotes votequorum_trackstart votequorum_trackstop votequorum_get_qdevice_extra_info \
+	votequorum_model_initialize votequorum_set_qdevice_extra_info
 nodist_man3_MANS = $(function_pages:%=build-aux/man3/%.3)
 $(nodist_man3_MANS): build-aux/man3.stamp
 build-aux/man3.stamp: etc/packaging/function_pages.py $(corosyncinclude_HEADERS)
@@ -42,6 +43,9 @@ dist_bashcompletion_DATA = etc/packaging/completions/corosync-cfgtool etc/packag
 	etc/packaging/completions/motet etc/packaging/completions/motetctl
 logrotatedir = $(sysconfdir)/logrotate.d
 dist_logrotate_DATA = etc/packaging/logrotate/motet
+# Only the packages have this rule, as they keep a site's edit. It has to stay the same bytes as that of Debian's corosync, or dpkg
+# would stop and ask about such an edit.
+EXTRA_DIST += etc/packaging/logrotate/corosync etc/packaging/unused-key.sh
 motetdatadir = $(datadir)/motet
 dist_motetdata_DATA = etc/packaging/one-node.yaml etc/packaging/unit.sh
 script_SCRIPTS = etc/packaging/motet-upgrade etc/packaging/motet-remove-0.8

@@ -1,9 +1,10 @@
 # `make dist` writes the version of its commit here and adds the changelog, so `rpmbuild -tb` builds its tarball.
 %{!?version_motet: %global version_motet 0.9.0}
 %global source_name motet-%(echo %{version_motet} | cut -d+ -f1)
-%global provided 3.1.9
+%global provided 3.2.0
 %global documents %{_datadir}/doc/motet
 %global unit %{_prefix}/lib/systemd/system/corosync.service
+%global adds_rule %{_localstatedir}/lib/rpm-state/motet-adds-rule
 %global was_enabled %{_localstatedir}/lib/rpm-state/motet-was-enabled
 
 # For a distribution whose own compiler builds the packages: rpmbuild --with shared_runtime
@@ -92,12 +93,15 @@ rm -f %{buildroot}%{_libdir}/*.la
 # The licence of yaml-cpp asks that its notice goes with every copy. The second place is Debian's.
 cp "$(ls %{_datadir}/licenses/yaml-cpp*/LICENSE %{_datadir}/doc/libyaml-cpp-dev/copyright 2>/dev/null | head -n 1)" \
     %{buildroot}%{documents}/yaml-cpp.copyright
+sed 's|/var/log/corosync/|/var/log/cluster/|' etc/packaging/logrotate/corosync >%{buildroot}%{_sysconfdir}/logrotate.d/corosync
+{ cat etc/packaging/unused-key.sh; echo refuse_over_0_8; } >refusal.sh
 mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d
 
 %check
 %make_build check
 
-%pre
+%pre -f refusal.sh
+[ -e %{_sysconfdir}/logrotate.d/corosync ] || { mkdir -p %{_localstatedir}/lib/rpm-state && touch %{adds_rule}; } || :
 # In an exchange rpm erases Corosync after this package is installed, and that disables the unit, whose name both share.
 rm -f %{was_enabled}
 if [ "$1" = 1 ] && [ "$(systemctl is-enabled corosync.service 2>/dev/null)" = enabled ]; then
@@ -105,6 +109,15 @@ if [ "$1" = 1 ] && [ "$(systemctl is-enabled corosync.service 2>/dev/null)" = en
 fi
 
 %posttrans
+# A rule that was not there before must not take the log from one of the site, or from an edited one of 0.8.
+if [ -e %{adds_rule} ] &&
+    LC_ALL=C logrotate --debug /etc/logrotate.conf 2>&1 | grep -q '^error: .*duplicate log entry for /var/log/cluster/corosync.log'; then
+    rm -f %{_sysconfdir}/logrotate.d/corosync
+elif [ -e %{adds_rule} ] && [ -f /var/log/cluster/corosync.log.1 ] && [ ! -e /var/log/cluster/corosync.log.1.gz ]; then
+    # The rule of 0.8 compressed a day late, and this one would overwrite that day.
+    gzip /var/log/cluster/corosync.log.1 || :
+fi
+rm -f %{adds_rule}
 [ ! -e %{was_enabled} ] || systemctl enable corosync.service >/dev/null 2>&1 || :
 rm -f %{was_enabled}
 
@@ -140,7 +153,7 @@ systemctl daemon-reload >/dev/null 2>&1 && systemctl try-restart motet-witness.s
 %preun witness
 [ "$1" != 0 ] || systemctl disable --now motet-witness.service >/dev/null 2>&1 || :
 
-%pre libs
+%pre libs -f refusal.sh
 # Until its restart, an engine of 0.8 needs its own library for each service that it starts. The loader prefers this copy.
 if [ -e %{_libexecdir}/motet/motet-membership ] && [ ! -e %{_libexecdir}/motet/engine ] && mkdir -m 755 /usr/lib/motet-0.8; then
     cp -a -t /usr/lib/motet-0.8 %{_libdir}/libmotet-service.so.* &&
@@ -173,7 +186,8 @@ fi
 %ghost %dir %{_sysconfdir}/motet
 %ghost %dir %{_sysconfdir}/corosync
 %ghost %dir %{_sysconfdir}/corosync/uidgid.d
-%config(noreplace) %{_sysconfdir}/logrotate.d/motet
+%config(noreplace,missingok) %{_sysconfdir}/logrotate.d/motet
+%config(noreplace,missingok) %{_sysconfdir}/logrotate.d/corosync
 %{_datadir}/motet
 %{_datadir}/bash-completion/completions/*
 %{_mandir}/man5/*

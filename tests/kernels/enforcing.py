@@ -63,7 +63,7 @@ class Enforcing(Gfs2):
         rack.until("alpha", WELL, 120)
         rack.run("alpha", r"printf 'GET /metrics HTTP/1.0\r\n\r\n' | socat -t 30 - TCP:127.0.0.1:19664 | grep ^motet_")
         rack.run("alpha", f"ls -l /proc/{MAIN}/fd | grep /dev/watchdog; corosync-blackbox | grep motet-cpg")
-        rack.run("alpha", "systemd-run --wait logrotate -f /etc/logrotate.d/10-motet; systemctl reload corosync")
+        rack.run("alpha", "systemd-run --wait logrotate -f /etc/logrotate.d/motet /etc/logrotate.d/corosync; systemctl reload corosync")
         rack.until("alpha", f"test -s {LOG}.1; test -s {LOG}", 60)
         self.expect_confinement()
         return "a ring over udps, with metrics, watchdog, flight recorder, rotated log and reload"

@@ -82,7 +82,7 @@ def packages(checks: Checks) -> None:
         here = run("make", "-s", f"--eval=value: ; @echo $({variable})", "value").stdout.strip().rstrip("/") + "/"
         files = [f"{debian}/{name[len(here):]}" if name.startswith(here) else name for name in files]
     # As debian/rules leaves them.
-    files = [name.replace("logrotate.d/", "logrotate.d/10-") for name in files if not name.endswith((".la", "/LICENSE"))]
+    files = [name for name in files if not name.endswith((".la", "/LICENSE"))]
     lines = [line.split() for file in (SOURCE / "etc/packaging/debian").glob("*.install") for line in file.read_text().splitlines()]
     patterns = [word for words in lines for word in words[:-1] or words]
     of_source = [word for word in patterns if any((base / word).exists() for base in (SOURCE, SOURCE / "etc/packaging"))]

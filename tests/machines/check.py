@@ -18,6 +18,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   day_two   motetctl makes, changes and restarts a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
   database  the same and an upgrade, under PostgreSQL with PAF and a client that writes
   fencing   the engine dies under Pacemaker and sbd, in each way, with and without SBD_DELAY_START: the resource never runs twice
+  moves     from Corosync and from the last release: every rule of logrotate stays in force, and an unused key costs no node
   tools     packages are exchanged under running programs; Ansible and Puppet manage a pair; the way back from there
 Not by default, as it takes a compiler that changes every day:
   releases  Debian 12, 13 and unstable: two nodes of each in an encrypted ring, then all of them in one, over knet and over udps
@@ -41,6 +42,7 @@ import day_two
 import example_cluster
 import fencing
 import fips
+import moves
 import package
 import tasks
 import tutorial
@@ -71,8 +73,8 @@ FRESH_BOOKWORM = """
     postgresql -resource-agents-paf +resource-agents-paf -sbd +sbd
 """.split()
 # The longest come first, so that the last ones end together.
-USUAL_STEPS = "tasks,fencing,upgrade,day_two,pcs,database,package,tools,pair,migrate,cluster,back,crmsh,fips,tutorial"
-FROM_THE_LAST_RELEASE = {"tasks", "upgrade", "database"}
+USUAL_STEPS = "tasks,fencing,upgrade,day_two,pcs,database,package,moves,tools,pair,migrate,cluster,back,crmsh,fips,tutorial"
+FROM_THE_LAST_RELEASE = {"tasks", "upgrade", "database", "moves"}
 MIGRATION = ("migrate", "cluster", "back")  # each goes on with the machines of the one before
 AT_ONCE = 3
 # The systems besides those in which the packages are built: their release of Debian, their packages, and the steps that boot them.
@@ -316,6 +318,8 @@ def play(checks: Checks, step: str, options: argparse.Namespace) -> None:
             tasks.check(checks, STORE / "manual", packages["bookworm"], last)
         case "upgrade":
             upgrade.check(checks, STORE / "manual", packages["bookworm"], last)
+        case "moves":
+            moves.check(checks, STORE / "bookworm", packages["bookworm"], last)
         case "migrate":
             up(NODES)
             migrate(checks, packages)

@@ -1,7 +1,6 @@
 """What the packages do to a single machine. Each part starts from a fresh one."""
 import functools
 import os
-import re
 import subprocess
 import time
 from collections.abc import Callable
@@ -129,7 +128,7 @@ def take_overs(checks: Checks, packages: Path) -> None:
 
     # The same programs, as a release with other inner formats.
     mark = run(NODE, "motet --inner-formats")
-    run(NODE, f"LC_ALL=C sed -i 's/{mark}/{re.sub('[0-9]', '0', mark)}/' /usr/sbin/motet /usr/libexec/motet/engine/motet-*")
+    run(NODE, f"LC_ALL=C sed -i 's/{mark}/{mark.replace('inner', 'other')}/' /usr/sbin/motet /usr/libexec/motet/engine/motet-*")
     run(NODE, "systemctl restart motet")
     before = engine_pid(NODE), run(NODE, "pidof motet-sam")
     said = said_by("dpkg -i packages/motet_*.deb")
@@ -166,35 +165,33 @@ def tidying(checks: Checks, packages: Path, own_corosync: bool) -> None:
 
 
 def arrangements(checks: Checks, packages: Path) -> None:
-    """The check and apt name what a site has arranged for Corosync. Its log is kept as long as by Debian's rule."""
+    """The check and apt name what a site has arranged for Corosync."""
     apt(NODE, "install corosync")
     tool("copy", *packages.glob("motet_*.deb"), f"{NODE}:/root")
     check = "dpkg -x motet_*.deb unpacked && unpacked/usr/bin/motetctl migrate --check"
     said = said_by(check)
-    checks.that("Debian's own unit and rule get no note", "can be moved" in said and not re.search("logrotate|systemd", said), said)
-    unit, rule, log = "/etc/systemd/system/corosync.service", "/etc/logrotate.d/corosync", "/var/log/cluster/corosync.log"
-    run(NODE, f"cp /lib/systemd/system/corosync.service {unit}; sed -i 's/rotate 31/rotate 365/' {rule}; install -D /dev/null {log}")
+    checks.that("Debian's own unit gets no note", "can be moved" in said and "systemd" not in said, said)
+    unit = "/etc/systemd/system/corosync.service"
+    run(NODE, f"cp /lib/systemd/system/corosync.service {unit}")
     run(NODE, f"mkdir {unit}.d; cat >{unit}.d/site.conf", text="[Service]\nExecStartPre=-/sbin/modprobe softdog\n")
     run(NODE, "echo Nice=-5 >>/lib/systemd/system/corosync.service; systemctl daemon-reload")
     checks.that("the check names an edit of Debian's unit", "corosync.service was edited" in said_by(check), said_by(check))
-    wanted = (f"{unit} takes", f"{unit}.d/site.conf: ExecStartPre=-/sbin/modprobe softdog", f"{rule}: ", f"{log} will be rotated")
+    wanted = (f"{unit} takes", f"{unit}.d/site.conf: ExecStartPre=-/sbin/modprobe softdog")
     for teller, said in (("the check", said_by(check)), ("apt", install(NODE, packages))):
-        checks.that(f"{teller} names the copy, the drop-in, the rule and the log without one", all(one in said for one in wanted), said)
-    run(NODE, f"for day in $(seq 33); do seq 1000 >>{log}; logrotate --force /etc/logrotate.conf; done")
-    checks.that("31 old logs are kept", len(said_by(f"ls {log}.*").split()) == 31, said_by(f"ls {log}*"))
+        checks.that(f"{teller} names the copy and the drop-in", all(one in said for one in wanted), said)
 
 
 def wrapped_corosync(checks: Checks, packages: Path) -> None:
-    """A script that starts Corosync without exec is the unit's main process. The two folders for logs are one."""
+    """A script that starts Corosync without exec is the unit's main process."""
     apt(NODE, "install corosync")
     folder = "/etc/systemd/system/corosync.service.d"
     run(NODE, "cat >/usr/local/sbin/corosync && chmod +x /usr/local/sbin/corosync", text="#!/bin/sh\n/usr/sbin/corosync -f\nexit $?\n")
     drop_in = "[Service]\nNotifyAccess=all\nExecStart=\nExecStart=/usr/local/sbin/corosync\n"
     run(NODE, f"systemctl stop corosync; mkdir -p {folder} && cat >{folder}/site.conf", text=drop_in)
-    run(NODE, "rm -rf /var/log/cluster; ln -s corosync /var/log/cluster && systemctl daemon-reload && systemctl start corosync")
+    run(NODE, "systemctl daemon-reload && systemctl start corosync")
     before = run(NODE, "pgrep -x corosync")
     said = install(NODE, packages)
-    checks.that("apt names the wrapper and the link", "by exec, or" in said and "rotated twice" in said, said)
+    checks.that("apt names the wrapper", "by exec, or" in said, said)
     checks.that("a Corosync behind a wrapper is left running", "left running" in said and said_by("pgrep -x corosync") == before, said)
     run(NODE, "sed -i 's|^/usr|exec &|' /usr/local/sbin/corosync && systemctl restart corosync")
     checks.soon("and the advice starts Motet", lambda: succeeds(NODE, "motetctl status"), 20, evidence(NODE))

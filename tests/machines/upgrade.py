@@ -40,7 +40,7 @@ def command_with(words: str) -> str:
 
 def with_other_formats(packages: Path, mark: str, out: Path) -> str:
     """Repacks them with a higher version and another mark of the same length, which it returns."""
-    other = mark[:-1] + ("1" if mark.endswith("0") else "0")
+    other = mark.replace("inner", "other")  # not its end, which the linker shares with shorter texts
     version = subprocess.check_output(["dpkg-deb", "--field", *packages.glob("motet_*.deb"), "Version"], text=True).strip()
     (out / "witness").mkdir()
     for package in packages.glob("*.deb"):

@@ -23,7 +23,7 @@ LAST_RELATIONS = {
     "corosync": "Depends: motet\n",
 }
 LAST_PIN = "Package: corosync\nPin: version *+motet\nPin-Priority: 1001\n"
-OF_DEBIAN = ("3.1.7-1", "3.1.9-2", "3.1.9+really3.1.8-1", "3.1.10-1")
+OF_DEBIAN = ("3.1.7-1", "3.1.9-2", "3.1.9+really3.1.8-1", "3.1.10-1", "3.2.0-1", "3.2.1-1")
 
 
 def output(tree: Path, *command: str, when: str = "2030-01-02T03:04:05+02:00") -> str:
@@ -54,7 +54,7 @@ def present_packages() -> tuple[dict[str, str], dict[str, str]]:
     stanzas = dict(re.findall(r"^Package: (\S+)\n((?:.+\n)*)", control, re.M))
     relations = dict.fromkeys(stanzas, "")
     for name, stanza in stanzas.items():
-        for field, value in re.findall(r"^(Depends|Provides|Conflicts): (.*)", stanza, re.M):
+        for field, value in re.findall(r"^(Depends|Provides|Breaks|Conflicts): (.*)", stanza, re.M):
             if ours := [one.strip() for one in value.split(",") if one.split()[0] in stanzas]:
                 relations[name] += f"{field}: {', '.join(ours)}\n"
     return dict.fromkeys(stanzas, own) | {"corosync": re.findall(r" -v(\S+)", told)[0]}, relations

@@ -31,13 +31,6 @@ std::vector<std::string> notes_on_drop_in(const std::string& text) {
     return {notes.begin() + 1, notes.end()};
 }
 
-std::vector<std::string> notes_on_logs(const std::vector<SiteFile>& rotations, const std::vector<std::string>& logs) {
-    Site site;
-    site.rotations = rotations;
-    site.logs = logs;
-    return judged(site).notes;
-}
-
 TEST(SiteFiles, ACopyOfTheUnitIsNamed) {
     Site site;
     EXPECT_TRUE(judged(site).notes.empty());
@@ -99,34 +92,6 @@ TEST(SiteFiles, WhatSystemdCannotTellIsSaid) {
     EXPECT_TRUE(unanswered.obstacles.at(0).starts_with("systemd does not answer"));
     site.unit = {"NeedDaemonReload=yes"};
     EXPECT_TRUE(judged(site).obstacles.at(0).contains("daemon-reload"));
-}
-
-TEST(SiteFiles, ASitesRuleForTheLogIsNamed) {
-    const std::string log = "/var/log/corosync/corosync.log";
-    for (const std::string head :
-         {"/var/log/corosync/corosync.log {", "/var/log/a \"/var/log/corosync/*.log\"\n{", "/var/log/*/*{"}) {
-        const std::vector<std::string> notes = notes_on_logs({{"rule", head + "\nrotate 365\n}\n"}}, {log});
-        ASSERT_EQ(notes.size(), 1U) << head;
-        EXPECT_TRUE(notes[0].starts_with("rule: "));
-        EXPECT_TRUE(notes_on_logs({{"rule", head, true}}, {log}).empty()) << head;
-    }
-    EXPECT_EQ(notes_on_logs({{"rule", log + " {"}}, {}).size(), 1U);
-    EXPECT_TRUE(
-        notes_on_logs({{"rule", "/var/log/corosync.log {\nolddir /var/log/corosync/a.log\n}\n# " + log}}, {}).empty());
-}
-
-TEST(SiteFiles, ALogThatWasNeverRotatedIsNamed) {
-    const std::vector<std::string> logs{"/var/log/cluster/corosync.log", "/var/log/corosync/corosync.log"};
-    const std::vector<std::string> notes =
-        notes_on_logs({{"corosync", logs[1] + " {", true}, {"other", "/var/log/*.log {"}}, logs);
-    ASSERT_EQ(notes.size(), 1U);
-    EXPECT_TRUE(notes[0].starts_with(logs[0]));
-}
-
-TEST(SiteFiles, LogFoldersThatAreOneAreNamed) {
-    Site site;
-    site.log_folders_are_one = true;
-    EXPECT_NE(judged(site).notes.at(0).find("rotated twice"), std::string::npos);
 }
 
 }  // namespace

@@ -1,9 +1,6 @@
 #include "tools/motetctl/migrate/site_files.h"
 
-#include <fnmatch.h>
-
 #include <algorithm>
-#include <sstream>
 #include <string_view>
 
 #include "libs/base/format.h"
@@ -18,7 +15,7 @@ std::string_view trimmed(std::string_view text) {
     return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
 
-// Without comments, and with continued lines joined. Both systemd and logrotate write them so.
+// Without comments, and with continued lines joined.
 std::vector<std::string> logical_lines(std::string_view text) {
     constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
     if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
@@ -120,47 +117,6 @@ void judge_drop_ins(const Site& site, Steps& steps) {
     }
 }
 
-std::vector<std::string> patterns_of(const SiteFile& rotation) {
-    std::vector<std::string> patterns;
-    for (std::string line : logical_lines(rotation.text)) {
-        std::ranges::replace_if(line, [](char c) { return c == '"' || c == '\'' || c == '{'; }, ' ');
-        std::istringstream words(line);
-        for (std::string word; words >> word && word.starts_with('/');) patterns.push_back(word);
-    }
-    return patterns;
-}
-
-// Whether Motet's rule or the site's wins depends on the order of the files, so the advice has to be right for both.
-void judge_rotations(const Site& site, Steps& steps) {
-    const std::string own = formatted("Motet's rule in {}, which comes with \"daily\" and \"rotate 31\"", kOwnRotation);
-    const char* const when = "; before the first night with Motet, ";
-    if (site.log_folders_are_one)
-        steps.notes.push_back(
-            formatted("{} and {} are one folder, so its logs would be rotated twice, which loses them{}remove "
-                      "/var/log/cluster/*.log from the first line of {}",
-                      kLogFolders[0], kLogFolders[1], when, kOwnRotation));
-    std::vector<std::string> unruled = site.logs;
-    for (const SiteFile& file : site.rotations) {
-        for (const std::string& pattern : patterns_of(file)) {
-            const auto matches = [&](const std::string& log) {
-                return fnmatch(pattern.c_str(), log.c_str(), FNM_PATHNAME) == 0;
-            };
-            const auto holds_it = [&](const char* folder) {
-                return pattern.starts_with(folder) && pattern.ends_with(".log");
-            };
-            std::erase_if(unruled, matches);
-            if (file.packaged || (std::ranges::none_of(site.logs, matches) && std::ranges::none_of(kLogFolders, holds_it)))
-                continue;
-            steps.notes.push_back(
-                formatted("{}: the rule for {} collides with {}{}write all your settings into that rule, and remove yours. "
-                          "If yours is for another program's log, move that log to another folder",
-                          file.path, pattern, own, when));
-        }
-    }
-    for (const std::string& log : unruled)
-        steps.notes.push_back(formatted("{} will be rotated by {}{}raise that number if you need more", log, own, when));
-}
-
 }  // namespace
 
 void judge_site(const Site& site, Steps& steps) {
@@ -173,7 +129,6 @@ void judge_site(const Site& site, Steps& steps) {
         steps.notes.push_back(site.edited_unit +
                               " was edited, and Motet's unit will replace it; move your changes into a drop-in");
     judge_drop_ins(site, steps);
-    judge_rotations(site, steps);
 }
 
 }  // namespace motet::migrate

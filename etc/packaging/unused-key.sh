@@ -1,0 +1,45 @@
+# shellcheck shell=sh
+# Whether the file of a start names no cipher although its key exists. Corosync 3.1 and Motet 0.8 then send clear text, and this
+# release encrypts. The packages ask before their own parser is unpacked, so this reads the lines itself. It sets $config and $key.
+has_unused_key() {
+    config=$(cat /etc/sysconfig/corosync /etc/default/corosync /etc/default/motet 2>/dev/null | tr "\"'=" '   ' |
+        sed -En 's/^\s*(COROSYNC|MOTET)_OPTIONS.* (-c|--config) *(\S+).*/\3/p' | tail -n 1)
+    if [ -z "$config" ] && [ -e /etc/motet/motet.yaml ] && ! cmp -s /etc/motet/motet.yaml /usr/share/motet/one-node.yaml; then
+        config=/etc/motet/motet.yaml
+    fi
+    config=${config:-/etc/corosync/corosync.conf}
+    totem=$(tr '\r' '\n' 2>/dev/null <"$config" | LC_ALL=C awk '
+        { sub(/^[^!-~]+/, ""); sub(/[ \t]+$/, "") }
+        /^#/ { next }
+        /\{/ { if (depth++ == 0) { inside = /^totem[ \t:]*\{/; if (inside) print "totem" }; next }
+        /^\}/ { depth--; next }
+        inside && depth == 1 { sub(/[ \t]*:[ \t]*/, "="); print }')
+    setting() { printf '%s\n' "$totem" | LC_ALL=C sed -n "s/^$1=//p" | tail -n 1; }
+    key=$(setting keyfile)
+    key=${key:-/etc/corosync/authkey}
+    [ -z "$(setting key)" ] || key=totem.key
+    [ -n "$totem" ] && [ -z "$(setting crypto_cipher)$(setting crypto_hash)$(setting secauth)$(setting transport | grep -vx knet)" ] &&
+        { [ "$key" = totem.key ] || [ -e "$key" ]; }
+}
+
+say_unused_key() {
+    echo "motet: the cluster sends clear text, but $config names no cipher and $key exists, so Motet would encrypt at its" \
+        "next start and lose the others; on every node, add the line \"crypto_cipher: none\" to the section totem, and $1" >&2
+}
+
+# Only 0.8 has its programs directly in that directory.
+refuse_over_0_8() {
+    if [ -e /usr/libexec/motet/motet-membership ] && [ ! -e /usr/libexec/motet/engine ] && has_unused_key; then
+        say_unused_key "install again"
+        exit 1
+    fi
+}
+
+# For the first script that runs while Debian's Corosync is still known: it may be a build that sends clear text by default.
+after_clear_text=/run/motet-after-clear-text
+look_at_corosync() {
+    case $(dpkg-query -W -f '${Version}' corosync 2>/dev/null) in
+        '' | *+motet) ;;
+        *) grep -qs enforce_encryption /usr/sbin/corosync || touch $after_clear_text ;;
+    esac
+}
