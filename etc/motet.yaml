@@ -18,11 +18,12 @@ totem:
   # iba). [knet|udpu|udp|rdma|iba|udps]
   transport: knet
   # Encryption of the traffic over knet, where it needs a crypto_hash; rdma takes only none and aes256, which
-  # is AES-256-GCM there. By default aes256 in motet.yaml and with rdma, else none. udps always encrypts,
-  # whatever this says. [none|aes256|aes192|aes128]
+  # is AES-256-GCM there. By default aes256 in motet.yaml, with rdma, and where a corosync.conf that names no
+  # encryption has a key at the start; else none. udps always encrypts, whatever this says.
+  # [none|aes256|aes192|aes128]
   crypto_cipher: aes256
-  # Authentication of the traffic; needs knet. By default sha256 in motet.yaml, none in corosync.conf.
-  # [none|md5|sha1|sha256|sha384|sha512]
+  # Authentication of the traffic; needs knet. By default sha256 in motet.yaml, and in corosync.conf if there
+  # is a cipher; else none. [none|md5|sha1|sha256|sha384|sha512]
   crypto_hash: sha256
   # Second transport: the node speaks udps beside knet, on each link's port + 10. For large clusters, and to
   # move between the two. See docs/reference/udps.md. [udps]

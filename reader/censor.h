@@ -1,5 +1,5 @@
 // A configuration as it may be shown to others. It holds no part of the cluster's key, however the file is damaged, since
-// nothing is copied but what the parser takes for a known setting, and harmless comments. Pure.
+// nothing is copied but what the parser takes for a setting that Motet defines, and the names of others. Pure.
 #pragma once
 #include <string>
 #include <vector>

@@ -71,7 +71,7 @@ public:
         yaml_ = document.yaml;
         ignored_keys();
         if (!document.yaml) corosync_defaults();
-        set_encryption_defaults(snapshot_, document.yaml);
+        set_encryption_defaults(snapshot_, document.yaml, has_key());
         old_names();
         addresses();
         node_ids();
@@ -92,6 +92,13 @@ public:
     }
 
 private:
+    // A reload keeps what the start has decided, since the other nodes do not change with this one.
+    bool has_key() const {
+        if (const auto running = input_.running.transform([](const Snapshot& one) { return config::derive(one); });
+            running && running->transport == config::Transport::knet)
+            return running->knet.crypto.on();
+        return input_.keyfile_exists || snapshot_.get("totem.key");
+    }
     void object_to(const config::Finding& finding) {
         problems_.object(place(finding.key), finding.key, finding.text, consequence_of(finding));
     }
@@ -116,8 +123,7 @@ private:
     }
     // Files of uidgid.d: nothing but uidgid sections.
     void take_access(const Source& source) {
-        const Document document =
-            parse(source.name, source.text, source.name.ends_with(".yaml") ? Syntax::yaml : Syntax::corosync, problems_);
+        const Document document = parse(source.name, source.text, syntax_of_access(source), problems_);
         yaml_ = document.yaml;
         for (const Part& part : document.parts) {
             if (part.path == "uidgid") {
@@ -192,7 +198,6 @@ private:
     std::map<std::string, Place, std::less<>> places_;  // of keys and of sections
     std::vector<std::string> prefixes_;                 // of the document's parts: "nodelist.node.0."
     std::size_t nodes_ = 0, services_ = 0;
-    bool silent_about_encryption_ = false;        // in Corosync's syntax
     std::map<std::string, std::size_t> members_;  // per interface
     struct Ignored {
         std::vector<std::string> keys;
@@ -540,11 +545,9 @@ void Compiler::ignored_keys() {
     tell(unknown_, "unknown keys, ignored: ", "; check their spelling");
 }
 
-// In Corosync's syntax no encryption is the default and stays so, but not without a word.
+// Corosync's syntax needs no permission for clear text, but that does not pass without a word.
 void Compiler::corosync_defaults() {
     const std::string_view transport = snapshot_.value("totem.transport"_key);
-    silent_about_encryption_ = transport == "knet" && !snapshot_.get("totem.crypto_cipher") &&
-                               !snapshot_.get("totem.crypto_hash") && !snapshot_.get("totem.secauth");
     if (snapshot_.get("allow_unencrypted") || (transport != "udp" && transport != "udpu")) return;
     problems_.warn(place("totem.transport"), "totem.transport",
                    std::string(transport) + " neither encrypts nor authenticates; keep its port away from untrusted hosts");
@@ -629,11 +632,10 @@ void Compiler::relations() {
     for (const config::Finding& finding : config::check(snapshot_)) {
         if (finding.warning && finding.tolerable) continue;
         if (finding.warning) {
-            // The next release of Corosync has another default, and its nodes could not talk to this one.
-            const bool silent = silent_about_encryption_ && finding.key == "totem.transport";
+            const bool silent = snapshot_.get(config::kDecidingKey) && finding.key == "totem.transport";
             problems_.warn(place(finding.key), finding.key,
-                           finding.text + (silent ? ". Write crypto_cipher and crypto_hash: releases of Corosync after 3.1 "
-                                                    "encrypt when a file does not name them"
+                           finding.text + (silent ? ". Write crypto_cipher and crypto_hash: without them, a node that has a "
+                                                    "key at its start encrypts"
                                                   : ""));
             continue;
         }
@@ -736,6 +738,8 @@ void Compiler::own_address() {
 }  // namespace
 
 Syntax syntax_by_name(std::string_view file) { return file.ends_with(".conf") ? Syntax::corosync : Syntax::yaml; }
+
+Syntax syntax_of_access(const Source& source) { return source.name.ends_with(".yaml") ? Syntax::yaml : Syntax::corosync; }
 
 Snapshot compile(const Input& input, Names& names, Problems& problems) { return Compiler(input, names, problems).run(); }
 

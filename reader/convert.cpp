@@ -52,20 +52,22 @@ struct Encryption {
     bool allow_unencrypted = false;  // has to be said in YAML
 };
 
-Encryption encryption(const Document& document, const std::string& file) {
+Encryption encryption(const Document& document, const std::string& file, bool keyfile_exists) {
     config::Snapshot snapshot;
     for (const Part& part : document.parts)
         for (const Setting& s : part.settings)
             if (part.path == "totem" && config::find_key("totem", s.name) != nullptr)
                 snapshot.set("totem." + s.name, understood("totem", s, document.yaml));
-    const bool written = snapshot.get("totem.crypto_cipher") || snapshot.get("totem.crypto_hash");
-    set_encryption_defaults(snapshot, document.yaml);
+    const bool has_hash = snapshot.get("totem.crypto_hash").has_value(), written = snapshot.get("totem.crypto_cipher") || has_hash;
+    set_encryption_defaults(snapshot, document.yaml, keyfile_exists || snapshot.get("totem.key"));
     const config::TotemSettings settings = config::derive(snapshot);
     const bool has_cipher = settings.transport == config::Transport::knet || settings.transport == config::Transport::rdma;
     Encryption out;
     const config::CryptoSettings& crypto = settings.knet.crypto;
     if (has_cipher && !written && !snapshot.value("totem.secauth"_key))
         out.lines = {{"crypto_cipher", crypto.cipher, {}}, {"crypto_hash", crypto.hash, {}}};
+    else if (!has_hash && snapshot.get("totem.crypto_hash"))
+        out.lines = {{"crypto_hash", crypto.hash, {}}};
     if (settings.needs_key() && !snapshot.get("totem.key") && snapshot.value("totem.keyfile"_key).empty())
         out.lines.push_back({"keyfile", default_keyfile(file, document.yaml), {}});
     out.allow_unencrypted = !settings.encrypted;
@@ -74,8 +76,8 @@ Encryption encryption(const Document& document, const std::string& file) {
 
 class ToYaml {
 public:
-    ToYaml(const Document& document, const std::string& file)
-        : in_(canonical(document, out_.remarks)), encryption_(encryption(document, file)) {}
+    ToYaml(const Document& document, const std::string& file, bool keyfile_exists)
+        : in_(canonical(document, out_.remarks)), encryption_(encryption(document, file, keyfile_exists)) {}
 
     Converted run() {
         const auto& top = in_.parts[0].settings;
@@ -168,7 +170,7 @@ private:
 class ToCorosync {
 public:
     ToCorosync(const Document& document, const std::string& file)
-        : in_(canonical(document, out_.remarks)), encryption_(encryption(document, file)) {}
+        : in_(canonical(document, out_.remarks)), encryption_(encryption(document, file, false)) {}
 
     Converted run() {
         std::vector<std::size_t> nodes;
@@ -216,6 +218,10 @@ private:
             out_.remarks.push_back(full.substr(0, full.find_first_of("\r\n")) + " has more than one line and is left out");
             return;
         }
+        if (std::ranges::any_of(value, [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; })) {
+            out_.remarks.push_back(full + " has a control character, for which Corosync's syntax has no escape, and is left out");
+            return;
+        }
         if (!fits_corosync(section, name)) {
             out_.remarks.push_back(full + " is left out: Corosync's syntax does not allow this name here");
             return;
@@ -256,7 +262,9 @@ private:
 
 }  // namespace
 
-Converted to_yaml(const Document& document, const std::string& file) { return ToYaml(document, file).run(); }
+Converted to_yaml(const Document& document, const std::string& file, bool keyfile_exists) {
+    return ToYaml(document, file, keyfile_exists).run();
+}
 Converted to_corosync(const Document& document, const std::string& file) { return ToCorosync(document, file).run(); }
 
 }  // namespace motet::reader

@@ -15,7 +15,7 @@ struct Converted {
 // `file`: absolute path of what is converted; beside it, or at Corosync's place, lies the key that it does not name.
 
 // To motet.yaml. Keys that would be unknown there get the prefix x-.
-Converted to_yaml(const Document& document, const std::string& file);
+Converted to_yaml(const Document& document, const std::string& file, bool keyfile_exists = false);
 // To corosync.conf.
 Converted to_corosync(const Document& document, const std::string& file);
 

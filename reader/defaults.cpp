@@ -1,13 +1,44 @@
 #include "reader/defaults.h"
 
+#include "libs/config/key_file.h"
 #include "libs/config/keys.h"
 
 namespace motet::reader {
 
-void set_encryption_defaults(config::Snapshot& snapshot, bool yaml) {
+namespace {
+
+std::string keyfile_of(const config::Snapshot& snapshot) {
+    const std::string named(snapshot.value("totem.keyfile"_key));
+    return named.empty() ? default_keyfile("", false) : named;
+}
+
+}  // namespace
+
+bool is_silent(const config::Snapshot& snapshot) {
+    return snapshot.value("totem.transport"_key) == "knet" && !snapshot.get("totem.crypto_cipher") &&
+           !snapshot.get("totem.crypto_hash") && !snapshot.get("totem.secauth");
+}
+
+std::string deciding_keyfile(const Document& document) {
+    config::Snapshot written;
+    for (const Part& part : document.parts)
+        for (const Setting& one : part.settings)
+            if (part.path == "totem" && !one.value.empty()) written.set("totem." + one.name, one.value);
+    return document.yaml ? "" : keyfile_of(written);
+}
+
+void set_encryption_defaults(config::Snapshot& snapshot, bool yaml, bool has_key) {
     const std::string_view transport = snapshot.value("totem.transport"_key);
     if (!yaml) {
-        // Clear text by default is Corosync's way, and Corosync has no rdma: there the file has to ask for it.
+        if (is_silent(snapshot)) {
+            snapshot.set(std::string(config::kDecidingKey), snapshot.get("totem.key") ? "totem.key" : keyfile_of(snapshot));
+            if (has_key) snapshot.set("totem.crypto_cipher", "aes256");
+        }
+        // Corosync 3.1 refuses a cipher alone, so only 3.2's default counts.
+        if (transport == "knet" && snapshot.get_or("totem.crypto_cipher", "none") != "none" &&
+            !snapshot.get("totem.crypto_hash") && !snapshot.get("totem.secauth"))
+            snapshot.set("totem.crypto_hash", "sha256");
+        // Corosync has no rdma, so there a file has to ask for clear text.
         if ((transport == "rdma" || transport == "iba") && !snapshot.get("totem.crypto_cipher") &&
             !snapshot.get("totem.secauth") && !snapshot.value("allow_unencrypted"_key)) {
             snapshot.set("totem.crypto_cipher", "aes256");

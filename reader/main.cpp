@@ -19,6 +19,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <exception>
+#include <filesystem>
 #include <string>
 #include <utility>
 
@@ -26,14 +27,17 @@
 #include "libs/base/files.h"
 #include "libs/base/format.h"
 #include "libs/base/result.h"
+#include "libs/base/text.h"
 #include "libs/base/version.h"
 #include "libs/config/default_file.h"
 #include "libs/config/host.h"
 #include "libs/control/inner_formats.h"
 #include "libs/sandbox/sandbox.h"
 #include "reader/compile.h"
-#include "reader/convert.h"
+#include "reader/conversion.h"
+#include "reader/defaults.h"
 #include "reader/host_names.h"
+#include "reader/key_question.h"
 #include "reader/machine.h"
 #include "reader/print.h"
 #include "reader/requests.h"
@@ -77,7 +81,7 @@ struct Options {
     std::string absolute;         // path of the file
     bool check = false, running = false, convert = false, print_man = false, print_default = false, refresh_page = false, help = false, version = false;
     bool changes = false, look_up = false, as_start = false, for_corosync = false;
-    std::vector<Source> corosync_access;   // with for_corosync: the files of Corosync's uidgid.d
+    std::vector<Source> access_there;   // of a conversion: the files of the uidgid.d that will be read with its result
     Request request = nullptr;
     int snapshot_fd = -1, report_fd = -1;
 };
@@ -228,7 +232,7 @@ int write_result(int fd, const Bytes& bytes) {
 
 void complain(const std::vector<std::string>& lines) {
     std::string text;
-    for (const std::string& line : lines) text += line + "\n";
+    for (const std::string& line : lines) text += printable(line) + "\n";
     write_all(STDERR_FILENO, text.data(), text.size());
 }
 
@@ -258,46 +262,16 @@ int serve(const Options& options) {
     return write_all(STDOUT_FILENO, answer->data(), answer->size()) ? kOk : kCannot;
 }
 
-// Nothing but comments and empty lines.
-bool is_blank(std::string_view text) {
-    for (std::size_t at; (at = text.find_first_not_of(" \t\r\n")) != text.npos; text.remove_prefix(std::min(text.find('\n', at), text.size())))
-        if (text[at] != '#') return false;
-    return true;
-}
-
-// A start takes some faults in Corosync's syntax that it refuses in YAML. What may be different on a node, as names, does not count.
-void warn_unless_it_starts(Input input, const std::string& converted, bool yaml, Names& names) {
-    const std::string source = std::exchange(input.main.name, yaml ? "converted.yaml" : "converted.conf");
-    input.main.text = converted;
-    input.anywhere = true;
+int convert(const Input& input, const Options& options, Names& names) {
     Problems problems;
-    problems.tolerant = true;
-    (void)compile(input, names, problems);
-    if (problems.ok() || problems.for_now()) return;
-    std::vector<std::string> lines = problems.lines();
-    lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(problems.warning_lines()));
-    lines.push_back(source + ": warning: on this machine Motet would not start with the converted file; see the lines above");
-    complain(lines);
-}
-
-// `path`: the absolute one of the file.
-int convert(const Input& input, const std::string& path, Names& names) {
-    Problems problems;
-    const Document document = parse(input.main.name, input.main.text, syntax_by_name(input.main.name), problems);
-    if (problems.ok() && is_blank(Plain(input.main.text).text)) problems.fail({input.main.name, 1, 1}, "", "the file has no settings; name the configuration that is to be converted");
-    std::string lines;
-    for (const std::string& line : problems.lines()) lines += line + "\n";
-    Converted converted;
-    if (problems.ok() && !document.parts.empty()) converted = document.yaml ? to_corosync(document, path) : to_yaml(document, path);
-    for (const std::string& remark : converted.remarks) lines += formatted("{}: warning: {}\n", input.main.name, remark);
-    write_all(STDERR_FILENO, lines.data(), lines.size());
+    const std::string text = in_other_syntax(input, options.absolute, options.access_there, names, problems);
+    complain(problems.lines());
     if (!problems.ok()) return kBadConfiguration;
-    warn_unless_it_starts(input, converted.text, !document.yaml, names);
-    return write_all(STDOUT_FILENO, converted.text.data(), converted.text.size()) ? kOk : kCannot;
+    return write_all(STDOUT_FILENO, text.data(), text.size()) ? kOk : kCannot;
 }
 
 // Everything that looks at a byte of the files. Runs in the child.
-int parse_in_sandbox(const Input& input, int names_socket, const Options& options) {
+int parse_in_sandbox(Input input, int names_socket, const Options& options) {
     // What is missing here is missing for the workers too, and the supervisor reports it there.
     const auto entered = sandbox::enter({.profile = sandbox::Profile::config, .user = "motet-config"});
     if (!entered) {
@@ -307,11 +281,13 @@ int parse_in_sandbox(const Input& input, int names_socket, const Options& option
     // Without a supervisor nobody else would say that the parser can see the machine.
     const auto of_namespaces = [](const std::string& one) { return one.starts_with("own namespaces"); };
     if (options.check && std::ranges::any_of(entered->missing, of_namespaces)) complain({"motet-config: " + entered->line()});
+    Problems problems, told_later;
+    const std::string keyfile = deciding_keyfile(parse(input.main.name, input.main.text, syntax_by_name(input.main.name), told_later));
+    input.keyfile_exists = ask_whether_key_exists(names_socket, keyfile);
     RemoteNames names(names_socket);
-    if (options.convert) return convert(input, options.absolute, names);
-    Problems problems;
+    if (options.convert) return convert(input, options, names);
     if (options.for_corosync) {
-        const ForCorosync result = for_corosync(input, options.absolute, options.corosync_access, names, problems);
+        const ForCorosync result = for_corosync(input, options.absolute, options.access_there, names, problems);
         complain(problems.lines());
         if (!problems.ok()) return kBadConfiguration;
         return write_all(STDOUT_FILENO, result.text.data(), result.text.size()) ? write_result(options.snapshot_fd, result.snapshot.encode()) : kCannot;
@@ -384,6 +360,24 @@ void prepare_signals() {
 
 int beside_resolver(const Input& input, const Options& options);
 
+// Between the two usual places, the result of a conversion meets what is left in the other uidgid.d. Nothing may stay unseen.
+Status look_beside_both(Input& input, Options& options) {
+    const std::string places[] = {MOTET_SYSCONFDIR "/motet/", MOTET_SYSCONFDIR "/corosync/"};
+    const std::string own = options.absolute.substr(0, options.absolute.rfind('/') + 1);
+    std::vector<std::string> folders{own + "uidgid.d"};
+    std::error_code missing;
+    for (const int place : {0, 1})
+        if (std::filesystem::equivalent(own, places[place], missing)) folders.push_back(places[1 - place] + "uidgid.d");
+    for (const std::string& folder : folders)
+        if (access(folder.c_str(), R_OK | X_OK) != 0 && errno == EACCES)
+            return Error{formatted("{}: cannot be read, and may say who can do what; run this command as root", folder)};
+    if (folders.size() == 1) return Done{};
+    auto files = read_access_files(folders[1], Backups::skipped, input.unreadable);
+    if (!files) return files.error();
+    options.access_there = std::move(*files);
+    return Done{};
+}
+
 int run(Options options) {
     Input input;
     input.main.name = options.file.empty() ? default_path() : options.file;
@@ -394,7 +388,7 @@ int run(Options options) {
     input.starts = options.report_fd >= 0 && !options.running;
     const auto text = read_file(input.main.name, kFileMax);
     if (!text) {
-        std::fprintf(stderr, "%s: %s\n", input.main.name.c_str(), text.error().text.c_str());
+        complain({formatted("{}: {}", input.main.name, text.error().text)});
         return kBadConfiguration;
     }
     input.main.text = *text;
@@ -404,6 +398,8 @@ int run(Options options) {
         return kBadConfiguration;
     }
     input.uidgid = std::move(*access_files);
+    if (const Status seen = options.convert ? look_beside_both(input, options) : Status(Done{}); !seen)
+        return complain({seen.error().text}), kBadConfiguration;
     input.host = config::this_host();
     if (options.running) {
         auto running = take_running(options.snapshot_fd);
@@ -440,6 +436,7 @@ int beside_resolver(const Input& input, const Options& options) {
     close(pair[1]);
     if (options.snapshot_fd >= 0) close(options.snapshot_fd);
     if (options.report_fd >= 0) close(options.report_fd);
+    if (!options.look_up) answer_whether_key_exists(pair[0]);
     // What is left here is looking up names for a parser that may have been taken over by what it read.
     setenv("RES_OPTIONS", "timeout:2 attempts:1", 0);      // before the first lookup: a dead name server must not hold us up
     const sandbox::Options confined{.profile = sandbox::Profile::lookup, .user = "motet-config", .open_files_max = 8 * kLookupsAtOnce,
@@ -480,7 +477,7 @@ int read_apart(Options options, int output, config::Snapshot& snapshot) {
 // Whether all of them are only warnings.
 bool tell(const std::string& file, const std::vector<config::Finding>& findings) {
     for (const config::Finding& finding : findings)
-        std::fprintf(stderr, "%s: %s%s%s%s\n", file.c_str(), finding.warning ? "warning: " : "", finding.key.c_str(), finding.key.empty() ? "" : ": ", finding.text.c_str());
+        complain({formatted("{}: {}{}{}{}", file, finding.warning ? "warning: " : "", finding.key, finding.key.empty() ? "" : ": ", finding.text)});
     return std::ranges::all_of(findings, &config::Finding::warning);
 }
 
@@ -491,7 +488,7 @@ int check(const Options& options) {
     config::Snapshot snapshot;
     if (const int code = read_apart(options, STDOUT_FILENO, snapshot); code != kOk) return code;
     if (!tell(file, look_at_machine(snapshot, config::this_host(), !options.as_start))) return kBadConfiguration;
-    return std::printf("%s: valid\n", file.c_str()) < 0 || std::fflush(stdout) != 0 ? kCannot : kOk;
+    return std::printf("%s: valid\n", printable(file).c_str()) < 0 || std::fflush(stdout) != 0 ? kCannot : kOk;
 }
 
 // Nothing is printed unless the file and this machine have both passed.
@@ -502,7 +499,7 @@ int go_back(Options options) {
     if (!access_files) return complain({access_files.error().text}), kBadConfiguration;
     if (!unreadable.empty())
         return complain({formatted("{}: {}", unreadable[0].name, unreadable[0].text)}), kBadConfiguration;
-    options.corosync_access = std::move(*access_files);
+    options.access_there = std::move(*access_files);
     const int output = memfd_create("motet-converted", MFD_CLOEXEC);
     config::Snapshot snapshot;
     int code = read_apart(options, output, snapshot);

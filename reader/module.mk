@@ -2,7 +2,7 @@
 noinst_LTLIBRARIES += reader/libreader.la
 reader_libreader_la_SOURCES = reader/compile.cpp reader/compile.h \
 	reader/canonical.cpp reader/canonical.h reader/censor.cpp reader/censor.h \
-	reader/convert.cpp reader/convert.h reader/defaults.cpp reader/defaults.h \
+	reader/conversion.cpp reader/conversion.h reader/convert.cpp reader/convert.h reader/defaults.cpp reader/defaults.h \
 	reader/families.cpp reader/families.h reader/host_names.cpp reader/host_names.h reader/machine.cpp reader/machine.h reader/text.cpp reader/text.h \
 	reader/yaml_causes.cpp reader/yaml_causes.h reader/corosync_file.cpp reader/document.cpp reader/document.h \
 	reader/edit.cpp reader/edit.h reader/splices.cpp reader/splices.h reader/yaml_outline.cpp reader/yaml_outline.h \
@@ -13,7 +13,7 @@ reader_libreader_la_CPPFLAGS = $(AM_CPPFLAGS) $(YAML_CFLAGS)
 reader_libreader_la_LIBADD = libs/base/libformat.la libs/config/libconfig.la $(YAML_LIBS)
 
 pkglibexec_PROGRAMS += motet-config
-motet_config_SOURCES = reader/main.cpp reader/requests.cpp reader/requests.h
+motet_config_SOURCES = reader/key_question.cpp reader/key_question.h reader/main.cpp reader/requests.cpp reader/requests.h
 motet_config_LDADD = reader/libreader.la libs/config/libconfig.la libs/control/libcontrol.la libs/sandbox/libsandbox.la libs/base/libbase.la libs/base/libversion.la \
 	$(YAML_LIBS) $(SECCOMP_LIBS) $(CAPNG_LIBS)
 

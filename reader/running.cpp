@@ -3,6 +3,7 @@
 #include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/config/changes.h"
+#include "libs/config/defined.h"
 #include "libs/config/key_access.h"
 #include "libs/config/live.h"
 #include "libs/config/totem_settings.h"
@@ -12,6 +13,11 @@ namespace motet::reader {
 namespace {
 
 constexpr std::size_t kChangesShown = 64;  // further ones are counted
+
+std::string for_log(const config::Change& change) {
+    if (config::defines(change.key)) return config::describe(change);
+    return change.key + (!change.before ? " is new" : !change.after ? " is gone" : " has changed");
+}
 
 }  // namespace
 
@@ -28,7 +34,7 @@ config::Report report_on(const config::Snapshot* running, const config::Snapshot
     report.encryption_changed = config::encryption_changed(*running, public_part);
     std::vector<std::string>& lines = report.changes;
     lines = address_changes(*running, fresh);
-    for (const config::Change& change : config::changes(*running, public_part)) lines.push_back(config::describe(change));
+    for (const config::Change& change : config::changes(*running, public_part)) lines.push_back(for_log(change));
     if (const std::size_t all = lines.size(); all > kChangesShown) {
         lines.resize(kChangesShown);
         lines.push_back(formatted("and {} more changes", all - kChangesShown));

@@ -98,9 +98,6 @@ public:
     }
 
 private:
-    static Syntax syntax_of_access(const Source& source) {
-        return source.name.ends_with(".yaml") ? Syntax::yaml : Syntax::corosync;
-    }
     static bool names_somebody(const Setting& setting) { return setting.name == "uid" || setting.name == "gid"; }
     static const Setting* limit_of(const Part& part) {
         const auto role = std::ranges::find(part.settings, "role", &Setting::name);
@@ -228,6 +225,10 @@ private:
                 fail(std::string(own.key), formatted("Corosync does not have {}; {}", own.word, own.remedy));
         if (settings_.witness.configured())
             fail("quorum.witness", "Corosync would not count its vote; run motetctl witness remove");
+        for (const char* key : {"totem.crypto_cipher", "totem.crypto_hash"})
+            if (const auto value = in_force_.get(key);
+                !yaml && value && !places_.contains(key) && settings_.transport == config::Transport::knet)
+                fail(key, formatted("Corosync 3.1 does not imply {}; write that value here on every node", *value));
         // The conversion from YAML leaves these out.
         for (const auto& [key, word] : {std::pair{"system.sched_rr", "auto"}, {"totem.knet_compression_model", "none"}})
             if (!yaml && in_force_.get(key) == word)

@@ -1,4 +1,4 @@
-// The way back to Corosync 3.1: the file with which it runs the same cluster, or what has to change first. Pure.
+// The way back to Corosync: the file with which it runs the same cluster, or what has to change first. Pure.
 #pragma once
 #include <string>
 #include <vector>

@@ -64,6 +64,7 @@ inline constexpr auto kTroubles = std::to_array<TroubleRow>({
     {"file-fault", Gravity::warning, Rank::news, Commands::wait},
     {"file-ignored", Gravity::warning, Rank::news, Commands::wait},
     {"key-exposed", Gravity::warning, Rank::news, Commands::wait},
+    {"key-unused", Gravity::warning, Rank::news, Commands::wait},
     {"log-blocked", Gravity::warning, Rank::news, Commands::wait},
     {"audit-lost", Gravity::warning, Rank::news, Commands::wait},
     {"witness-silent", Gravity::warning, Rank::news, Commands::wait},

@@ -109,6 +109,7 @@ void hold_back_encryption(const Snapshot& running, const Snapshot& fresh, Merged
                                !(running.get("totem.crypto_cipher") && fresh.get("totem.crypto_cipher"));
     if (transport != derive(fresh).transport || other_default)
         for (const char* key : {"totem.crypto_cipher", "totem.crypto_hash", "totem.secauth"}) hold_back(out.snapshot, key, running.get(key));
+    if (transport != derive(fresh).transport) hold_back(out.snapshot, std::string(kDecidingKey), running.get(kDecidingKey));
     const bool needs_key = derive(out.snapshot).needs_key();
     if (needs_key == derive(fresh).needs_key() || fresh.get("totem.key")) return;
     hold_back(out.snapshot, std::string(kKeyfile), running.get(kKeyfile));

@@ -11,6 +11,8 @@ namespace motet::config {
 
 inline constexpr std::string_view kKeyfile =
     "motet.keyfile";  // path of the cluster's key, when crypto is on and totem.key is not given
+// Of a file that is silent about encryption: the path of the key whose existence at a start decides, or "totem.key".
+inline constexpr std::string_view kDecidingKey = "motet.deciding_key";
 inline constexpr std::size_t kKeyBytesMin = 128, kKeyBytesMax = 4096;  // of a longer file the beginning counts
 
 // "" for a good one. `path` is for the message only. Unless `strict`, others may read it.

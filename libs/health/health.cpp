@@ -6,6 +6,7 @@
 
 #include "libs/base/format.h"
 #include "libs/base/status_words.h"
+#include "libs/base/unused_key.h"
 
 namespace motet::health {
 namespace {
@@ -307,6 +308,8 @@ Diagnosis diagnose(const Answer& answer) {
                            *supervisor.audit_incomplete});
     if (supervisor.ignored_config) all.push_back({"file-ignored", *supervisor.ignored_config});
     if (supervisor.key_exposed) all.push_back({"key-exposed", *supervisor.key_exposed});
+    if (supervisor.unused_key && !std::ranges::contains(supervisor.restart_needed_for, "totem.transport"))
+        all.push_back({"key-unused", about_unused_key(supervisor.config, *supervisor.unused_key)});
     if (!membership.is_null()) add_of_ring(ring, all);
     for (const std::string& objection : supervisor.objections) all.push_back({"file-fault", objection});
     // No other advice about the files holds until a change is finished.

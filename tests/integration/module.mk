@@ -76,7 +76,11 @@ cluster_scripts = \
 	tests/integration/quorum/promises.py \
 	tests/integration/quorum/quorum_conformance.py \
 	tests/integration/quorum/quorum_device.py \
+	tests/integration/quorum/extra_info.py \
 	tests/integration/quorum/quorum_mixed.py \
+	tests/integration/administration/conversion.py \
+	tests/integration/security/report_values.py \
+	tests/integration/security/silent_file.py \
 	tests/integration/quorum/quorum_options.py \
 	tests/integration/quorum/reasons.py \
 	tests/integration/quorum/reachability.py \

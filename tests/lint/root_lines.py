@@ -8,7 +8,7 @@ import re
 import sys
 from pathlib import Path
 
-BOUND = 12155
+BOUND = 12163
 FOREIGN = re.compile(r"#include <(qb/|libxml/|nlohmann/|yaml-cpp/|thread>)")
 
 

@@ -68,7 +68,7 @@ Status put_file(const std::string& path, std::string_view contents, mode_t mode,
 }
 
 // The value of an option in COROSYNC_OPTIONS or MOTET_OPTIONS, from the files that the unit reads.
-std::string from_unit(const std::string& option, const std::string& letter = "") {
+std::string from_unit(const std::string& option, const std::string& letter = "", bool also_own = true) {
     std::map<std::string, std::string> variables;
     for (const char* path : {"/etc/sysconfig/corosync", "/etc/default/corosync", "/etc/default/motet"}) {
         const Result<std::string> text = read_file(path);
@@ -79,7 +79,7 @@ std::string from_unit(const std::string& option, const std::string& letter = "")
             variables[name] = value;
         }
     }
-    std::istringstream words(variables["COROSYNC_OPTIONS"] + " " + variables["MOTET_OPTIONS"]);
+    std::istringstream words(variables["COROSYNC_OPTIONS"] + " " + (also_own ? variables["MOTET_OPTIONS"] : ""));
     std::string found;
     for (std::string word; words >> word;) {
         if (word == option || word == letter)
@@ -160,6 +160,8 @@ std::vector<std::string> fallback_configs() {
     return named_config().empty() ? std::vector{place_for_config(true), place_for_config(false)}
                                   : std::vector<std::string>();
 }
+
+std::string config_of_unit(bool for_corosync) { return from_unit("--config", "-c", !for_corosync); }
 
 std::string node_at_rest() { return from_unit("--node"); }
 

@@ -54,6 +54,8 @@ std::string place_for_config(bool yaml);
 // Those that motet would choose from; none if one is named.
 std::vector<std::string> fallback_configs();
 std::string state_dir_at_rest();
+// The file that the unit's options name, to Motet or to Corosync; mostly none.
+std::string config_of_unit(bool for_corosync);
 // The name or id that the unit gives with --node; mostly none.
 std::string node_at_rest();
 

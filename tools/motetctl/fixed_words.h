@@ -12,7 +12,8 @@ inline constexpr std::string_view kLacksRoot = "motetctl agent: not root\n";
 inline constexpr std::array<std::string_view, 2> kSshDenials{"Permission denied", "Host key verification"};
 
 // The tools of Corosync and of its quorum device have no output for programs.
-inline constexpr std::string_view kCorosync31 = "version '3.1";
+inline constexpr std::string_view kCorosync31 = "version '3.1.", kCorosync32 = "version '3.2.";
+inline constexpr std::string_view kEnforcesEncryption = "enforce_encryption";  // among its built-in features
 
 namespace quorumtool {
 inline constexpr std::string_view kNodes = "Nodes:", kTotal = "Total votes:", kNeeded = "Quorum:",

@@ -32,6 +32,7 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/remote/messages.cpp tools/motetctl/remote/messages.h \
 	tools/motetctl/remote/pacemaker_status.cpp tools/motetctl/remote/pacemaker_status.h \
 	tools/motetctl/remote/fencing.cpp tools/motetctl/remote/fencing.h \
+	tools/motetctl/confdb/text.cpp tools/motetctl/confdb/text.h tools/motetctl/view/own_values.cpp tools/motetctl/view/own_values.h \
 	tools/motetctl/migrate/site_files.cpp tools/motetctl/migrate/site_files.h \
 	tools/motetctl/migrate/steps.cpp tools/motetctl/migrate/steps.h
 tools_libmotetctl_la_SOURCES += tools/motetctl/view/explain.cpp tools/motetctl/view/explain.h
@@ -60,7 +61,7 @@ motetctl_SOURCES += tools/motetctl/lock/command.cpp tools/motetctl/lock/command.
 motetctl_SOURCES += tools/motetctl/rsm/command.cpp tools/motetctl/rsm/command.h tools/motetctl/rsm/found.cpp tools/motetctl/rsm/found.h
 motetctl_LDADD = libs/rsm/libcore.la $(witness_objects) -lcrypto tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
 motetctl_SOURCES += tools/motetctl/confdb/confdb.cpp tools/motetctl/confdb/confdb.h tools/motetctl/confdb/confdb_tree.cpp tools/motetctl/confdb/confdb_tree.h tools/patience.cpp tools/patience.h
-motetctl_SOURCES += tools/motetctl/confdb/changes.cpp tools/motetctl/confdb/changes.h tools/motetctl/confdb/text.cpp tools/motetctl/confdb/text.h
+motetctl_SOURCES += tools/motetctl/confdb/changes.cpp tools/motetctl/confdb/changes.h
 motetctl_SOURCES += tools/motetctl/migrate/check.cpp tools/motetctl/migrate/check.h tools/motetctl/migrate/this_site.cpp tools/motetctl/migrate/this_site.h
 # Not libconfdb itself, which Corosync 3 lacks: "migrate --check" runs from the unpacked package, on Corosync's libraries.
 motetctl_SOURCES += libs/client/confdb/connection.cpp libs/client/confdb/keys.cpp libs/client/confdb/objects.cpp

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "libs/config/defined.h"
 #include "libs/config/key_access.h"
 #include "libs/wire/client_objects.h"
 #include "workers/confdb/core/output.h"
@@ -20,6 +21,7 @@ Target no_key() { return {.needs = Role::admin}; }
 Target key_target(std::string key, std::string value = {}) {
     if (config::is_read_only(key)) return {.key = std::move(key), .needs = Role::none};
     const Role needs = config::role_to_write(key);
+    if (!config::defines(key)) value.clear();
     return {.key = std::move(key), .value = std::move(value), .needs = needs};
 }
 

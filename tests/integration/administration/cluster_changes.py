@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import sys
 import tarfile
@@ -164,6 +165,22 @@ def two_syntaxes(site: Site) -> None:
         checks.that(f"from cipher {cipher} to udps, no file allows clear text", good and site.ring(2) == [1, 2], said + files)
 
 
+def unused_key(site: Site) -> None:
+    """Clear text by a silent file. A key that appears there would be used from the next start on."""
+    site.wipe()
+    nodes = "".join(f"node {{\nnodeid: {i}\nring0_addr: 10.9.0.{i}\n}}\n" for i in (1, 2))
+    for n in (1, 2):
+        site.file(n).write_text(f"totem {{\nversion: 2\ncluster_name: old\nkeyfile: {site.key(n)}\n}}\nnodelist {{\n{nodes}}}\n")
+        site.on(n)
+    site.wait_ring(1, 2)
+    site.key(2).write_bytes(os.urandom(256))
+    refuses(site, 1, "crypto_cipher: none", "cluster", "restart")
+    for n in (1, 2):
+        site.edit(n, "version: 2", "version: 2\ncrypto_cipher: none")
+    site.run(1, "corosync-cfgtool", "-R").check_returncode()
+    does(site, 1, "cluster", "restart")
+
+
 def shrinks(site: Site) -> None:
     (site.dir / "5" / "off").touch()
     steps = refuses(site, 1, "cannot be reached", "key", "rotate").stdout
@@ -200,7 +217,7 @@ def tells(site: Site) -> None:
     does(site, 1, "report", str(site.dir / "report.tgz"))
     with tarfile.open(site.dir / "report.tgz") as archive:
         parts = {member.name: part.read() for member in archive if (part := archive.extractfile(member))}
-    wanted = {"node1-a/flight-recorder": b"ring", "node1-a/status": b"Health", "node2-b/events": b"stop", "node2-b/configuration": b"racks"}
+    wanted = {"node1-a/flight-recorder": b"ring", "node1-a/status": b"Health", "node2-b/events": b"stop", "node2-b/configuration": b"totem"}
     checks.that("the report has both nodes", all(text in parts[f"motet-report/{name}"] for name, text in wanted.items()), list(parts))
     key = site.key(1).read_bytes()
     checks.that("and no key", not any(secret in b"".join(parts.values()) for secret in (key, key.hex().encode(), b"old secret")))
@@ -245,6 +262,6 @@ def tolerated(site: Site) -> None:
 
 
 with Site(5) as machines:
-    for part in (grows, misses_changes, takes_back, shrinks, tells, migrated, restarts, two_syntaxes, tolerated):
+    for part in (grows, misses_changes, takes_back, shrinks, tells, migrated, restarts, two_syntaxes, unused_key, tolerated):
         part(machines)
 checks.end()

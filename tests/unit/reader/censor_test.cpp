@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "libs/config/changes.h"
 #include "libs/config/secrets.h"
 #include "reader/compile.h"
@@ -74,19 +76,33 @@ TEST(Censor, NoPieceOfAKeyIsShown) {
     }
 }
 
-TEST(Censor, SettingsAndOrdinaryCommentsStayInTheirLines) {
-    const std::string yaml =
-        "# the racks\ntotem:\n  keyfile: /etc/motet/authkey  # why\nnodelist:\n  - {nodeid: 1, name: \"a\"}\n";
-    const std::string conf =
-        "# the racks\ntotem {\n\ttoken: 30OO\n}\nnodelist {\n\tnode {\n\t\tring0_addr: fd00::1\n\t}\n}\n";
+TEST(Censor, SettingsStayInTheirLines) {
+    const std::string yaml = "totem:\n  keyfile: /etc/motet/authkey\nnodelist:\n  - {nodeid: 1, name: \"a\"}\n";
+    const std::string conf = "totem {\n\ttoken: 30OO\n}\nnodelist {\n\tnode {\n\t\tring0_addr: fd00::1\n\t}\n}\n";
     for (const std::string& text : {yaml, conf}) {
         EXPECT_EQ(censor("a", text).text, text);
         EXPECT_EQ(censor("a", text + "# key: an old secret\n").text, text + "# (left out)\n");
         const Censored damaged = censor("a", text + "key = abc\ndef\nquorum: {\n");
-        EXPECT_TRUE(damaged.text.starts_with(text + "(left out)\n(left out)\n")) << damaged.text;
+        EXPECT_TRUE(damaged.text.contains("\n(left out)\n(left out)\n")) << damaged.text;
+        EXPECT_EQ(std::ranges::count(damaged.text, '\n'), std::ranges::count(text, '\n') + 3);
         EXPECT_EQ(damaged.secrets.at(1), "def");
     }
     EXPECT_EQ(censor("a", "totem:\r  key: abc\r  token: 1\r").text, "totem:\n  key: (left out)\n  token: 1\n");
+}
+
+TEST(Censor, OfForeignKeysAndCommandsOnlyTheNamesStay) {
+    const std::string yaml =
+        "# x-old: plum\nx-db: plum\nshop:\n  name: plum\n  token: plum\nflow: {user: plum}\n"
+        "quorum:\n  device:\n    heuristics:\n      exec_db: /bin/ask plum\ntotem:\n  version: 2 # plum\n";
+    const std::string conf =
+        "# old: plum\nx-db {\n name: plum\n token: plum\n}\n"
+        "quorum {\n device {\n heuristics {\n exec_db: /bin/ask plum\n}\n}\n}\ntotem {\n version: 2\n name: plum\n}\n";
+    for (const std::string& text : {yaml, conf}) {
+        const std::string whole = censor("a", text).text, damaged = censor("a", text + "a fault }\n").text;
+        EXPECT_TRUE(whole.contains("x-db") && whole.contains("exec_db: (left out)")) << whole;
+        for (const std::string& shown : {whole, damaged})
+            EXPECT_TRUE(shown.contains("version: 2") && !shown.contains("plum")) << shown;
+    }
 }
 
 TEST(Censor, NamesNumbersAndEscapesAreNoRandomWords) {

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "libs/config/key_file.h"
 #include "tools/motetctl/migrate/steps.h"
 
 namespace motet::migrate {
@@ -20,6 +21,33 @@ TEST(Migrate, ANodeIsMovedOnlyIfTheOthersKeepQuorum) {
         "Nodes:   2\nExpected votes: 5\nTotal votes:   4\nQuorum:   3  \n   1   2 fd00::1\n   7   2 fd00::7 (local)\n");
     ASSERT_EQ(steps_for(machine).obstacles.size(), 1U);
     EXPECT_TRUE(steps_for(machine).obstacles[0].starts_with("without this node the others have 2 of the 3 votes"));
+}
+
+TEST(Migrate, BothReleasesAreMovedAndNoOther) {
+    Machine machine = one_of_three();
+    for (const std::string version : {"3.1.10", "3.2.0", "3.0.4", "3.10.1", "2.4.6"}) {
+        machine.version = "Corosync Cluster Engine, version '" + version + "'";
+        EXPECT_EQ(steps_for(machine).obstacles.empty(), version == "3.1.10" || version == "3.2.0") << version;
+    }
+}
+
+TEST(Migrate, MotetHasToEncryptWhereThisCorosyncDoes) {
+    const auto obstacle = [](const char* features, bool silent, const char* cipher) {
+        Machine machine;
+        machine.version = features;
+        config::Snapshot file;
+        if (silent) file.set(std::string(config::kDecidingKey), "/authkey");
+        file.set("totem.crypto_cipher", cipher);
+        file.set("totem.crypto_hash", "sha256");
+        Steps steps;
+        compare_encryption(machine, file, "file", steps);
+        return steps.obstacles.empty() ? "" : steps.obstacles[0];
+    };
+    EXPECT_EQ(obstacle("enforce_encryption", true, "aes256"), "");
+    EXPECT_TRUE(obstacle("enforce_encryption", true, "none").contains("no key at /authkey"));
+    EXPECT_TRUE(obstacle("enforce_encryption", false, "none").contains("crypto_cipher: aes256"));
+    EXPECT_TRUE(obstacle("unencrypted", true, "aes256").contains("crypto_cipher: none"));
+    EXPECT_EQ(obstacle("unencrypted", true, "none") + obstacle("", false, "aes256"), "");
 }
 
 TEST(Migrate, TheDeviceCountsOnlyIfItVotesForThoseWhoStay) {

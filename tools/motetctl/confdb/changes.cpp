@@ -22,14 +22,8 @@ constexpr const char *kReadOnly = "cannot be changed at run time", *kTooLong = "
 
 Error refusal(const std::string& path, const std::string& why) { return {path + ": " + why}; }
 
-// By the name that cmap has for the key. There the members of the configuration's lists have numbers from the first on.
 bool is_read_only(const std::string& above, const std::string& key) {
-    std::string flat;
-    for (const Step& step : tree_text::steps_of(above).value_or(std::vector<Step>())) {
-        flat += step.name + ".";
-        if (step.index != 0 || flat == "nodelist.node." || flat == "totem.interface.") flat += formatted("{}.", step.index);
-    }
-    return config::is_read_only(flat + key);
+    return config::is_read_only(tree_text::flat_name(join_name(above, key)));
 }
 
 // A dump has them, but they are no settings: old ones would tell of members that have gone.

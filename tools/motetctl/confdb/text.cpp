@@ -125,4 +125,15 @@ std::optional<std::vector<Step>> steps_of(std::string_view path) {
     return steps;
 }
 
+std::string flat_name(std::string_view path) {
+    const std::size_t key = path.rfind('.') + 1;
+    std::string flat;
+    for (const Step& step : steps_of(path.substr(0, key)).value_or(std::vector<Step>())) {
+        flat += step.name + ".";
+        const bool is_list = flat == "nodelist.node." || flat == "totem.interface." || flat == "logging.logger_subsys.";
+        if (step.index != 0 || is_list) flat += formatted("{}.", step.index);
+    }
+    return flat + key_named(path.substr(key));
+}
+
 }  // namespace motet::ctl::tree_text

@@ -38,5 +38,7 @@ std::string text_of(const Step& step);
 std::string key_named(std::string_view part);
 // Nothing if an index is no number. A final dot changes nothing.
 std::optional<std::vector<Step>> steps_of(std::string_view path);
+// The name that cmap has for the key. There the members of the configuration's lists have numbers from the first on.
+std::string flat_name(std::string_view path);
 
 }  // namespace motet::ctl::tree_text

@@ -7,12 +7,18 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <nlohmann/json.hpp>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
+#include "libs/base/unused_key.h"
 #include "libs/config/explain.h"
 #include "libs/config/programs.h"
 #include "tools/motetctl/config/needs.h"
+#include "tools/motetctl/fields.h"
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/request.h"
 
 namespace motet::ctl {
 namespace {
@@ -85,6 +91,30 @@ int explain(std::vector<std::string> names, bool json) {
     return std::fflush(stdout) == 0 ? code : kNothing;
 }
 
+// What the machine has arranged around its own file, and no text can carry.
+std::string against_conversion(const Invocation& invocation, const std::string& file, bool for_corosync) {
+    const auto is_file = [&file](const std::string& other) {
+        std::error_code missing;
+        return std::filesystem::equivalent(file, other, missing);
+    };
+    const std::string corosyncs = MOTET_SYSCONFDIR "/corosync/corosync.conf", named = config_of_unit(for_corosync);
+    const bool is_own = is_file(named) || is_file(config_at_rest()) || is_file(corosyncs) || is_file(MOTET_SYSCONFDIR "/motet/motet.yaml");
+    if (!is_own) return "";
+    if (!named.empty() && !(for_corosync && named == corosyncs))
+        return formatted("the options in /etc/default/corosync, /etc/sysconfig/corosync or /etc/default/motet name {}, so a start would not read "
+                         "the converted file; remove that option, and convert that file", named);
+    const Result<Answer> status = ask(invocation.runtime_dir, "status", invocation.limit_ms);
+    const std::string key = status ? text_of(section(*status, "supervisor"), "unused_key") : "";
+    return key.empty() ? "" : about_unused_key(file, key);
+}
+
+int convert(const Invocation& invocation, const std::string& file) {
+    const bool for_corosync = invocation.given.has("for-corosync");
+    if (const std::string why = against_conversion(invocation, file, for_corosync); !why.empty())
+        return std::fprintf(stderr, "motetctl: %s\n", printable(why).c_str()), kNothing;
+    return become_reader({for_corosync ? "--for-corosync" : "--convert", "--config", file});
+}
+
 }  // namespace
 
 std::string reader_path() {
@@ -99,7 +129,7 @@ Explained explain_key(const std::string& name, bool json) {
         const std::size_t dot = name.rfind('.');
         const std::string section = dot == name.npos ? "" : name.substr(0, dot), last = name.substr(dot == name.npos ? 0 : dot + 1);
         std::string near = nearest(section, last);
-        return {formatted("motetctl: {}: no such key{}\n", name,
+        return {formatted("motetctl: {}: no such key{}\n", printable(name),
                           near.empty() ? "; \"motetctl config explain\" lists the sections"
                                        : formatted("; did you mean {}?", near)),
                 false};
@@ -118,11 +148,13 @@ int run_config(const Invocation& invocation) {
     const std::vector<std::string>& words = invocation.given.operands;
     if (invocation.command == "config explain") return explain(words, invocation.json);
     if (invocation.command == "config needs") return tell_needs(invocation, words.empty() ? "" : words[0]);
-    if (invocation.command == "config convert") return become_reader({invocation.given.has("for-corosync") ? "--for-corosync" : "--convert", "--config", words[0]});
+    if (invocation.command == "config convert") return convert(invocation, words[0]);
     if (invocation.command == "config default") return become_reader({"--print-default"});
     std::vector<std::string> arguments = {"--check"};
-    if (!words.empty()) arguments.insert(arguments.end(), {"--config", words[0]});
-    if (invocation.given.has("node")) arguments.insert(arguments.end(), {"--node", invocation.given.value("node")});
+    const std::string file = !words.empty() ? words[0] : fallback_configs().empty() ? place_for_config(false) : "";
+    const std::string node = invocation.given.has("node") ? invocation.given.value("node") : words.empty() ? node_at_rest() : "";
+    if (!words.empty() || !file.empty()) arguments.insert(arguments.end(), {"--config", file});
+    if (!node.empty()) arguments.insert(arguments.end(), {"--node", node});
     return become_reader(arguments);
 }
 

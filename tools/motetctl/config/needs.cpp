@@ -1,12 +1,15 @@
 #include "tools/motetctl/config/needs.h"
 
+#include <cerrno>
 #include <cstdio>
 
 #include "libs/base/format.h"
+#include "libs/base/unused_key.h"
 #include "libs/config/changes.h"
 #include "libs/config/default_file.h"
 #include "libs/config/key_file.h"
 #include "libs/config/roles.h"
+#include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
@@ -31,6 +34,12 @@ Result<config::Snapshot> in_place_of(const std::string& path, const std::string&
 }
 
 Result<Need> compared(const config::Snapshot& running, config::Snapshot fresh, const std::string& key_in_force) {
+    if (const auto key = fresh.get(config::kDecidingKey);
+        key && config::derive(running).transport == config::Transport::knet) {
+        const bool encrypts = config::derive(running).encrypted, would = config::derive(fresh).encrypted;
+        if (would && !encrypts) return Error{about_unused_key("the file", *key)};
+        if (encrypts && !would) return Error{config::key_file_missing(std::string(*key), ENOENT)};
+    }
     const config::Merged merged = config::merge(running, fresh);
     std::vector<std::string> reasons;
     reasons.reserve(merged.findings.size());
@@ -80,7 +89,7 @@ Result<Need> need_of(const Invocation& invocation, const std::string& file) {
 
 int tell_needs(const Invocation& invocation, const std::string& file) {
     const Result<Need> need = need_of(invocation, file);
-    if (!need) return std::fprintf(stderr, "%s\n", need.error().text.c_str()), 1;
+    if (!need) return std::fprintf(stderr, "%s\n", printable_lines(need.error().text).c_str()), 1;
     std::string text = need->word;
     for (const std::string& reason : need->reasons) text += "\n  " + printable(reason);
     std::puts((invocation.json ? dumped({{"schema", kSchema}, {"needs", need->word}, {"reasons", need->reasons}}) : text)

@@ -9,6 +9,7 @@
 
 #include "libs/base/format.h"
 #include "libs/base/text.h"
+#include "libs/base/version.h"
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/config.h"
 #include "tools/motetctl/config/reading.h"
@@ -71,7 +72,8 @@ migrate::Machine this_machine() {
     for (const char* unit : {"pve-ha-lrm", "pve-ha-crm"})
         if (unit_state(unit).active) machine.proxmox_ha.insert(unit);
     const std::string package = run_one({{"dpkg-query", "-W", "-f", "${Version}", "corosync"}}, kLookLimit).output;
-    machine.newer_package = run_one({{"dpkg", "--compare-versions", package, "gt", "3.1.9+motet"}}, kLookLimit).status == 0;
+    const std::string provided = formatted("{}+motet", kCorosyncVersion);
+    machine.newer_package = run_one({{"dpkg", "--compare-versions", package, "gt", provided}}, kLookLimit).status == 0;
     return machine;
 }
 
@@ -93,6 +95,7 @@ void judge_files(const migrate::Machine& machine, migrate::Steps& steps) {
         steps.obstacles.push_back(formatted("{} could not be checked: {}", file, config.error().text));
     if (config && !config->get(config::kLocalPosition))
         steps.obstacles.push_back(formatted("no node in {} is this machine; correct the nodelist", file));
+    if (config) migrate::compare_encryption(machine, *config, file, steps);
     if (config && machine.runs) {
         const Outcome members = run_one({{"/usr/sbin/corosync-quorumtool", "-l", "-a", "-i"}}, kLookLimit);
         migrate::compare_addresses(config::LinkTable::of(config::derive(*config)), members.output, steps);

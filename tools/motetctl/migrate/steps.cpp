@@ -5,16 +5,19 @@
 
 #include "libs/base/format.h"
 #include "libs/base/text.h"
+#include "libs/base/unused_key.h"
 #include "libs/config/address.h"
+#include "libs/config/key_file.h"
+#include "libs/config/totem_settings.h"
 #include "tools/motetctl/fixed_words.h"
 
 namespace motet::migrate {
 namespace {
 
 void judge_ring(const Machine& machine, Steps& out) {
-    if (machine.version.find(ctl::fixed::kCorosync31) == std::string::npos)
+    if (!machine.version.contains(ctl::fixed::kCorosync31) && !machine.version.contains(ctl::fixed::kCorosync32))
         out.obstacles.emplace_back(
-            "corosync -v does not show version 3.1, and other versions have other defaults; install 3.1 first");
+            "corosync -v shows neither version 3.1 nor 3.2, and others have other defaults; install one of those first");
     const Votes votes = machine.votes.value_or(Votes());
     const std::string shortfall =
         formatted("without this node the others have {} of the {} votes that quorum needs", votes.others, votes.needed);
@@ -95,6 +98,22 @@ Steps steps_for(const Machine& machine) {
     for (const char* unit : {"pve-ha-crm", "pve-ha-lrm"})
         if (machine.proxmox_ha.contains(unit)) commands.push_back(std::string("systemctl start ") + unit);
     return out;
+}
+
+void compare_encryption(const Machine& machine, const config::Snapshot& motets, const std::string& file, Steps& steps) {
+    const config::TotemSettings totem = config::derive(motets);
+    const auto deciding = motets.get(config::kDecidingKey);
+    if (!machine.version.contains(ctl::fixed::kEnforcesEncryption)) {
+        if (deciding && totem.encrypted) steps.obstacles.push_back(about_unused_key(file, *deciding));
+    } else if (deciding && !totem.encrypted) {
+        steps.obstacles.push_back(
+            formatted("this Corosync encrypts, and Motet finds no key at {}; put it there", *deciding));
+    } else if (!totem.encrypted) {
+        steps.obstacles.push_back(formatted(
+            "this Corosync encrypts, and Motet would not with {}; on every node, add the line \"crypto_cipher: aes256\" to "
+            "the section totem",
+            file));
+    }
 }
 
 // A member's line has its id, its votes, perhaps the state of a device, and its addresses with commas between them.

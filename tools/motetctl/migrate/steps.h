@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "libs/config/link_table.h"
+#include "libs/config/snapshot.h"
 
 namespace motet::migrate {
 
@@ -38,6 +39,9 @@ struct Steps {
     std::string condition;
 };
 Steps steps_for(const Machine& machine);
+
+// Corosync's default depends on its release and its build. `motets`: what Motet makes of `file`.
+void compare_encryption(const Machine& machine, const config::Snapshot& motets, const std::string& file, Steps& steps);
 
 // Corosync has looked the names up when it started, and they may give other addresses today. `members`: what
 // corosync-quorumtool -l -a -i prints.

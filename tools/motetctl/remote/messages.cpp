@@ -100,6 +100,7 @@ struct Fields {
                                          {"key_in_force", &seen.key_in_force},
                                          {"not_in_force", &seen.not_in_force},
                                          {"held_mounts", &seen.held_mounts},
+                                         {"unused_key", &seen.unused_key},
                                          {"witness_identity", &seen.witness_identity},
                                          {"witness_key", &seen.witness_key},
                                          {"ignored_config", &seen.ignored_config}})

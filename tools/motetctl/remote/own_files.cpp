@@ -98,6 +98,7 @@ File read_configuration(const std::string& text, const std::string& path, NodeId
     }
     if (!snapshot) return file;
     file.settings = Settings::of(*snapshot);
+    file.deciding_key = snapshot->get_or(config::kDecidingKey, "");
     const config::TotemSettings totem = config::derive(*snapshot);
     if (const auto place = snapshot->number(config::kLocalPosition); place && *place < totem.nodes.size())
         file.self = totem.nodes[*place].id;

@@ -1,4 +1,4 @@
-// This node's part of a report. It holds no key.
+// This node's part of a report. It holds no key, and no value that Motet does not define.
 #include <iterator>
 #include <set>
 #include <sstream>
@@ -14,6 +14,7 @@
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/agent.h"
 #include "tools/motetctl/view/journal.h"
+#include "tools/motetctl/view/own_values.h"
 #include "tools/motetctl/view/why_run.h"
 
 namespace motet::ctl {
@@ -93,7 +94,10 @@ std::map<std::string, std::string> collect_report(const Invocation& invocation, 
 
     std::map<std::string, std::string> out;
     for (const auto& [name, whole] : parts) {
-        const std::string part = without_secrets(whole, pieces);
+        const auto with_own_values = name == "cmap"            ? dump_with_own_values
+                                     : name.ends_with(".json") ? json_with_own_values
+                                                               : log_with_own_values;
+        const std::string part = without_secrets(with_own_values(whole), pieces);
         out[name] = part.substr(part.size() - std::min(part.size(), kPartMax));
     }
     return out;
