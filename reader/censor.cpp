@@ -28,15 +28,10 @@ bool is_known(const std::string& name) {
            });
 }
 
-// A line alone may be in a foreign section, so there a value counts as Motet's only if it fits a key that is no text.
-bool is_motets(const Part& part, const Setting& setting, const Document& document, bool whole) {
+bool is_motets(const Part& part, const Setting& setting) {
     const std::string section = part.path == "logging.logging_daemon" ? "logging.logger_subsys" : part.path;
-    if (const config::Key* key = config::find_key(section, setting.name); whole)
-        return key != nullptr && !key->name.starts_with("exec_");
-    return std::ranges::any_of(config::sections(), [&](const config::Section& any) {
-        const config::Key* key = config::find_key(any.path, setting.name);
-        return key != nullptr && key->type != config::Type::text && config::normalise(*key, setting.value, document.yaml);
-    });
+    const config::Key* key = config::find_key(section, setting.name);
+    return key != nullptr && !key->name.starts_with("exec_");
 }
 
 // In YAML, the rest of a key that was wrapped into the next line is a name without a value.
@@ -54,7 +49,7 @@ std::string verdicts_on(std::string_view text, const Document& document, bool wh
     std::set<std::size_t> motets;
     for (const Part& part : document.parts)
         for (const Setting& setting : part.settings)
-            if (is_motets(part, setting, document, whole)) motets.insert(setting.element);
+            if (whole && is_motets(part, setting)) motets.insert(setting.element);
     std::string verdicts(text.size(), kUnseen);
     const auto give = [&verdicts](std::size_t at, std::size_t size, char verdict) {
         verdicts.replace(at, size, size, verdict);
@@ -74,7 +69,8 @@ std::string verdicts_on(std::string_view text, const Document& document, bool wh
     return verdicts;
 }
 
-// A file with a fault is parsed line by line: the fault may have put a key into any other value.
+// A file with a fault is parsed line by line: the fault may have put a key into any other value. Its values are left out,
+// since a line alone may be in a foreign section.
 std::string verdicts_on(const std::string& file, const std::string& text) {
     const Syntax syntax = syntax_of(text, syntax_by_name(file));
     Problems problems;

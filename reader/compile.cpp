@@ -10,6 +10,7 @@
 #include "libs/config/changes.h"
 #include "libs/config/checks.h"
 #include "libs/config/default_file.h"
+#include "libs/config/defined.h"
 #include "libs/config/key_access.h"
 #include "libs/config/schema.h"
 #include "reader/defaults.h"
@@ -293,8 +294,8 @@ void Compiler::odd_text(const Setting& s, const std::string& full) {
     if (full.ends_with("_addr") || full == "totem.key") return;  // nothing of a key is shown
     if (const auto odd = find_odd(s.value)) {
         problems_.warn(s.at, full,
-                       formatted("\"{}\" has {}; remove that character unless it belongs to the value",
-                                 visible(s.value.substr(0, 80)), odd->what));
+                       formatted("{} has {}; remove that character unless it belongs to the value",
+                                 config::defines(full) ? '"' + visible(s.value.substr(0, 80)) + '"' : "it", odd->what));
     } else if (const std::size_t foreign = first_foreign_byte(s.value); !yaml_ && foreign != s.value.npos) {
         problems_.warn(s.at, full, foreign_byte_message(s.value, foreign));
     } else if (!yaml_ && (s.value.find(" #") != s.value.npos || s.value.find("\t#") != s.value.npos)) {

@@ -6,6 +6,7 @@
 
 #include "libs/base/format.h"
 #include "libs/config/roles.h"
+#include "libs/config/schema.h"
 #include "reader/convert.h"
 
 namespace motet::reader {
@@ -32,6 +33,15 @@ void take_access(const Input& input, Document& document, Problems& problems) {
         if (document.parts.size() != before)
             problems.warn({source.name}, "", "its items are now in the converted file too; change them there from now on");
     }
+}
+
+// The conversion would rename or drop such a line, and so make an admin of whom it was meant to limit.
+void refuse_unclear_access(const Document& document, Problems& problems) {
+    for (const Part& part : document.parts)
+        for (const Setting& one : part.settings)
+            if (part.path == "uidgid" && !one.name.starts_with("x-") &&
+                (one.value.empty() || config::find_key("uidgid", one.name) == nullptr))
+                problems.fail(one.at, "uidgid." + one.name, "does not say who may do what; correct it or remove it");
 }
 
 struct Trial {
@@ -74,6 +84,7 @@ std::string in_other_syntax(const Input& input, const std::string& path, const s
                       "the file has no settings; name the configuration that is to be converted");
     if (!problems.ok() || document.parts.empty()) return "";
     take_access(input, document, problems);
+    refuse_unclear_access(document, problems);
     if (!problems.ok()) return "";
     Converted converted = document.yaml ? to_corosync(document, path) : to_yaml(document, path, input.keyfile_exists);
     for (std::string& remark : converted.remarks) problems.warn({input.main.name}, "", std::move(remark));

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/config/schema.h"
 #include "libs/config/totem_settings.h"
 #include "reader/canonical.h"
@@ -218,7 +219,7 @@ private:
             out_.remarks.push_back(full.substr(0, full.find_first_of("\r\n")) + " has more than one line and is left out");
             return;
         }
-        if (std::ranges::any_of(value, [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; })) {
+        if (const std::string shown = joined(split(name + value, '\t'), ""); printable(shown) != shown) {
             out_.remarks.push_back(full + " has a control character, for which Corosync's syntax has no escape, and is left out");
             return;
         }

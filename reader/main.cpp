@@ -394,7 +394,7 @@ int run(Options options) {
     input.main.text = *text;
     auto access_files = read_access_files(input.main.name.substr(0, input.main.name.rfind('/') + 1) + "uidgid.d", Backups::skipped, input.unreadable);
     if (!access_files) {
-        std::fprintf(stderr, "%s\n", access_files.error().text.c_str());
+        complain({access_files.error().text});
         return kBadConfiguration;
     }
     input.uidgid = std::move(*access_files);

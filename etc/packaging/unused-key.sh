@@ -2,8 +2,8 @@
 # Whether the file of a start names no cipher although its key exists. Corosync 3.1 and Motet 0.8 then send clear text, and this
 # release encrypts. The packages ask before their own parser is unpacked, so this reads the lines itself. It sets $config and $key.
 has_unused_key() {
-    config=$(cat /etc/sysconfig/corosync /etc/default/corosync /etc/default/motet 2>/dev/null | tr "\"'=" '   ' |
-        sed -En 's/^\s*(COROSYNC|MOTET)_OPTIONS.* (-c|--config) *(\S+).*/\3/p' | tail -n 1)
+    config=$(cat /etc/sysconfig/corosync /etc/default/corosync /etc/default/motet 2>/dev/null | tr "\"'=\r" '    ' |
+        sed -En '/^\s*[#;]/d; s/^(.* )?(-[fprtv]*c *|--co[nfig]* +)(\/\S+).*/\3/p' | tail -n 1)
     if [ -z "$config" ] && [ -e /etc/motet/motet.yaml ] && ! cmp -s /etc/motet/motet.yaml /usr/share/motet/one-node.yaml; then
         config=/etc/motet/motet.yaml
     fi
@@ -27,7 +27,7 @@ say_unused_key() {
         "next start and lose the others; on every node, add the line \"crypto_cipher: none\" to the section totem, and $1" >&2
 }
 
-# Only 0.8 has its programs directly in that directory.
+# Only 0.8 has its programs directly in that directory. Every package refuses, or apt would be left with a part of each release.
 refuse_over_0_8() {
     if [ -e /usr/libexec/motet/motet-membership ] && [ ! -e /usr/libexec/motet/engine ] && has_unused_key; then
         say_unused_key "install again"

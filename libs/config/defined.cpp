@@ -1,52 +1,47 @@
 #include "libs/config/defined.h"
 
 #include <algorithm>
-#include <utility>
 
-#include "libs/config/key_access.h"
+#include "libs/base/text.h"
 #include "libs/config/schema.h"
 
 namespace motet::config {
 namespace {
 
-// Beside the schema's keys: how the names of statuses and commands begin and end.
-constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
-    {"config.reload_", "_message"},
-    {"config.reload_", "_status"},
-    {"nodelist.local_", "_pos"},
-    {"resources.process.", ".instance"},
-    {"resources.process.", ".last_failure"},
-    {"resources.process.", ".last_updated"},
-    {"resources.process.", ".name"},
-    {"resources.process.", ".pid"},
-    {"resources.process.", ".restarts"},
-    {"resources.process.", ".supervision"},
-    {"resources.process.", ".poll_period"},
-    {"resources.process.", ".recovery"},
-    {"resources.process.", ".state"},
-    {"resources.system.", ".current"},
-    {"resources.system.", ".last_updated"},
-    {"resources.system.", ".state"},
-    {"runtime.members.", ".config_version"},
-    {"runtime.members.", ".ip"},
-    {"runtime.members.", ".join_count"},
-    {"runtime.members.", ".status"},
-    {"runtime.votequorum.", ".atb_type"},
-    {"runtime.votequorum.", ".qdevice_can_operate"},
-    {"runtime.votequorum.", ".two_node"},
-    {"runtime.votequorum.", ".wait_for_all_status"},
-    {"runtime.votequorum.", "_barrier"},
-    {"runtime.votequorum.", "_node_id"},
+// Beside the schema's keys. Between two dots, # is a number, and | parts the words that may stand there.
+constexpr std::string_view kOtherNames[] = {
+    "cfg.shutdown_timeout",
+    "config.reload_error_message|reload_in_progress|reload_status|totemconfig_reload_in_progress",
+    "internal_configuration.service.#.name|ver",
+    "nodelist.local_node_pos",
+    "quorum.cancel_wait_for_all",
+    "resources.process.#.instance|last_failure|last_updated|name|pid|poll_period|recovery|restarts|state|supervision",
+    "resources.system.load_15min|memory_used.current|last_updated|poll_period|state",
+    "runtime.blackbox.dump_flight_data|dump_state",
+    "runtime.force_gather",
+    "runtime.members.#.config_version|ip|join_count|status",
+    "runtime.services.cfg|cmap|cpg|mon|pload|quorum|votequorum|wd.#.rx|tx",
+    "runtime.services.cfg|cmap|cpg|mon|pload|quorum|votequorum|wd.service_id",
+    "runtime.votequorum.atb_type|ev_barrier|ev_tracking_barrier|highest_node_id|lowest_node_id",
+    "runtime.votequorum.qdevice_can_operate|this_node_id|two_node|wait_for_all_status",
+    "uidgid.gid|uid.#",
 };
+
+bool fits(const std::string& pattern, const std::string& word) {
+    if (pattern == "#") return !word.empty() && word.find_first_not_of("0123456789") == std::string::npos;
+    return std::ranges::contains(split(pattern, '|'), word);
+}
 
 }  // namespace
 
 bool defines(std::string_view flat) {
-    if (const Key* row = find_key(flat)) return !row->name.starts_with("exec_");
-    const auto is_it = [flat](const auto& name) { return flat.starts_with(name.first) && flat.ends_with(name.second); };
-    if (std::ranges::any_of(kOtherNames, is_it) || role_to_write(flat) == Role::admin) return true;
-    // In a section of the file, a foreign key may be read-only too.
-    return !is_section(flat.substr(0, flat.find('.'))) && is_read_only(flat);
+    constexpr std::string_view kInForce = "runtime.config.";
+    if (const Key* row = find_key(flat.starts_with(kInForce) ? flat.substr(kInForce.size()) : flat))
+        return !row->name.starts_with("exec_");
+    const std::vector<std::string> words = split(flat, '.');
+    return std::ranges::any_of(kOtherNames, [&](std::string_view name) {
+        return name.starts_with(flat.substr(0, flat.find('.'))) && std::ranges::equal(split(name, '.'), words, fits);
+    });
 }
 
 }  // namespace motet::config

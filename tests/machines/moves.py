@@ -11,8 +11,9 @@ LOGS = ("/var/log/corosync/corosync.log", "/var/log/cluster/monitor.log")
 RULES = "/etc/logrotate.d"
 OWN_RULE = "".join(f"{log} {{\n daily\n rotate 365\n compress\n missingok\n}}\n" for log in LOGS)
 SILENT = "totem {\n version: 2\n cluster_name: silent\n}\nnodelist {\n node {\n name: n\n nodeid: 1\n ring0_addr: n\n }\n}\n"
+SILENT += "quorum {\n provider: corosync_votequorum\n}\n"
 LINE = '"crypto_cipher: none"'
-VERSIONS = "dpkg-query -W motet libmotet-clients libmotet-service0"
+VERSIONS = "dpkg --list corosync motet 'libmotet*'"
 
 
 def night_keeps_all(checks: Checks, what: str) -> None:
@@ -20,7 +21,7 @@ def night_keeps_all(checks: Checks, what: str) -> None:
     for log in LOGS:
         days = f"for day in $(seq 300); do echo old | gzip >{log}.$day.gz; done"
         run(NODE, f"mkdir -p $(dirname {log}); rm -f {log}*; seq 2000 >{log}; {days}")
-    said = run(NODE, "logrotate --force /etc/logrotate.conf 2>&1; echo status $?", check=False)
+    said = run(NODE, "rm -f /var/log/pacemaker/*.gz; logrotate --force /etc/logrotate.conf 2>&1; echo status $?", check=False)
     left = [int(run(NODE, f"zcat -f {log}.* | grep -c old", check=False)) for log in LOGS]
     checks.that(f"{what}: a night keeps the old logs", left == [300, 300] and said == "status 0", (left, said))
 

@@ -11,7 +11,6 @@
 #include <cstring>
 #include <filesystem>
 #include <map>
-#include <sstream>
 #include <utility>
 
 #include "libs/base/files.h"
@@ -21,6 +20,7 @@
 #include "libs/config/key_file.h"
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/reading.h"
+#include "tools/motetctl/unit_options.h"
 
 namespace motet::ctl {
 namespace {
@@ -67,32 +67,16 @@ Status put_file(const std::string& path, std::string_view contents, mode_t mode,
     return Done{};
 }
 
-// The value of an option in COROSYNC_OPTIONS or MOTET_OPTIONS, from the files that the unit reads.
-std::string from_unit(const std::string& option, const std::string& letter = "", bool also_own = true) {
+UnitOptions from_unit(bool also_own = true) {
     std::map<std::string, std::string> variables;
-    for (const char* path : {"/etc/sysconfig/corosync", "/etc/default/corosync", "/etc/default/motet"}) {
-        const Result<std::string> text = read_file(path);
-        std::istringstream lines(text ? *text : "");
-        for (std::string name, value; std::getline(lines >> std::ws, value);) {
-            name = value.substr(0, value.find_first_of("= \t"));
-            std::ranges::replace_if(value, [](char c) { return c == '"' || c == '\'' || c == '='; }, ' ');
-            variables[name] = value;
-        }
-    }
-    std::istringstream words(variables["COROSYNC_OPTIONS"] + " " + (also_own ? variables["MOTET_OPTIONS"] : ""));
-    std::string found;
-    for (std::string word; words >> word;) {
-        if (word == option || word == letter)
-            words >> found;
-        else if (!letter.empty() && word.starts_with(letter))
-            found = word.substr(letter.size());
-    }
-    return found;
+    for (const char* path : {"/etc/sysconfig/corosync", "/etc/default/corosync", "/etc/default/motet"})
+        if (const Result<std::string> text = read_file(path)) add_variables(*text, variables);
+    return unit_options(variables["COROSYNC_OPTIONS"] + " " + (also_own ? variables["MOTET_OPTIONS"] : ""));
 }
 
 std::string named_config() {
     const std::string named = from_environment("MOTET_CONFIG");
-    return named.empty() ? from_unit("--config", "-c") : named;
+    return named.empty() ? from_unit().config : named;
 }
 
 Result<std::string> read_with(int flags, const std::string& path, std::size_t most) {
@@ -161,13 +145,13 @@ std::vector<std::string> fallback_configs() {
                                   : std::vector<std::string>();
 }
 
-std::string config_of_unit(bool for_corosync) { return from_unit("--config", "-c", !for_corosync); }
+std::string config_of_unit(bool for_corosync) { return from_unit(!for_corosync).config; }
 
-std::string node_at_rest() { return from_unit("--node"); }
+std::string node_at_rest() { return from_unit().node; }
 
 std::string state_dir_at_rest() {
     if (std::string named = from_environment("MOTET_STATE_DIR"); !named.empty()) return named;
-    if (std::string named = from_unit("--state-dir"); !named.empty()) return named;
+    if (std::string named = from_unit().state_dir; !named.empty()) return named;
     const Result<std::string> text = read_file(config_at_rest());
     if (!text || text->find("state_dir") == std::string::npos) return MOTET_STATEDIR;
     const Result<config::Snapshot> config = compile(*text, config_at_rest(), 0, Scrutiny::as_start);

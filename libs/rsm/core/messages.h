@@ -80,7 +80,7 @@ enum class Role : std::uint8_t { follower, candidate, leader };
 struct Offer {
     bool named = false;  // somebody has made it the founder
     Bytes digest = {};   // of what its application holds; empty until a founding depends on that
-    bool open = false;   // it knows of no state
+    bool open = false;   // a state may be founded soon
     bool operator==(const Offer&) const = default;
 };
 

@@ -107,7 +107,12 @@ void Replica::on(Member from, const Message& message, const Report& report) {
 
 Report Replica::report() const {
     const bool behind = leader_ && match_ < leader_last_;
-    const bool open = !leader_ && !node_where([](const Peer& peer) { return peer.report.last != 0; });
+    // One that lists only itself and does not compare would found a state as soon as the last holder has left.
+    const auto needs_no_vote = [](const Peer& peer) {
+        return !peer.report.offer && peer.report.last == 0 && peer.report.nodes.size() == 1;
+    };
+    const bool open =
+        !leader_ && (node_where(needs_no_vote) || !node_where([](const Peer& peer) { return peer.report.last != 0; }));
     return {.role = role_,
             .led = leader_.has_value(),
             .caught_up = leader_ && !behind,

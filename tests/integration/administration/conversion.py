@@ -17,7 +17,7 @@ ACCESS = {
     "site": "uidgid {\nuid: daemon\nuid: 4711\n}\nuidgid {\ngid: 4712\nrole: read\n}\n",
     "shop.yaml": "uidgid:\n  - {uid: 4713, role: member, cpg_groups: 'a b*', cmap_prefixes: shop.}\n",
 }
-ODD = (("x-a\x1b[2J", "1"), ("x-b", "\x1b[2J"))
+ODD = (("x-a\x1b[2J", "1"), ("x-b", "\x1b[2J"), ("x-c", "\x9b2J"))
 checks = Checks()
 
 
@@ -75,7 +75,15 @@ def keeps_rights(yaml: Path, conf: Path) -> None:
     broken = conf.parent / "uidgid.d/broken"
     broken.write_text("uidgid {\nrole: read\n")
     refuses("so is one that cannot be understood", str(broken), "convert", conf)
+    broken.write_text("uidgid {\nuid: 5\nRole: read\n}\n")
+    refuses("and a misspelt role, which would leave an admin", "uidgid.Role", "convert", conf)
     broken.unlink()
+
+    target = Path("/run/target.conf")
+    target.write_text(CONF)
+    conf.unlink()
+    conf.symlink_to(target)
+    checks.that("a link's target is converted with what stands beside the link", "4712" in motetctl("config", "convert", target).stdout)
 
 
 def options_of_the_unit(conf: Path) -> None:
@@ -97,7 +105,8 @@ def text_stays_text() -> None:
     odd.write_text("totem:\n  version: 2\n" + "".join(f"{json.dumps(name)}: {json.dumps(value)}\n" for name, value in ODD))
     for words in (["convert", odd], ["check", odd], ["explain", "a\x1b[2J"], ["check", "/run/a\x1b[2J"], ["needs", "/run/a\x1b[2J"]):
         done = motetctl("config", *words)
-        checks.that(f"config {words[0]} prints no control character", "\x1b" not in done.stdout + done.stderr and done.stderr, done)
+        raw = {"\x1b", "\x9b"} & set(done.stdout + done.stderr)
+        checks.that(f"config {words[0]} prints no control character", not raw and done.stderr, done)
 
 
 enclose()

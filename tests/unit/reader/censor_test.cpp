@@ -100,8 +100,8 @@ TEST(Censor, OfForeignKeysAndCommandsOnlyTheNamesStay) {
     for (const std::string& text : {yaml, conf}) {
         const std::string whole = censor("a", text).text, damaged = censor("a", text + "a fault }\n").text;
         EXPECT_TRUE(whole.contains("x-db") && whole.contains("exec_db: (left out)")) << whole;
-        for (const std::string& shown : {whole, damaged})
-            EXPECT_TRUE(shown.contains("version: 2") && !shown.contains("plum")) << shown;
+        EXPECT_TRUE(whole.contains("version: 2") && damaged.contains("version: (left out)")) << whole << damaged;
+        EXPECT_FALSE((whole + damaged).contains("plum")) << whole << damaged;
     }
 }
 

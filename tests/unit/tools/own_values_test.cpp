@@ -11,6 +11,7 @@ TEST(OwnValues, ADumpKeepsWhatMotetDefines) {
         "runtime.config.totem.token=3000\nuidgid.config.uid.5=1\nempty\n#type u32 totem.token\n";
     EXPECT_EQ(dump_with_own_values(own), own);
     for (const std::string key : {"shop.password", "x-db", "totem.x-db", "nodelist.node.password", "runtime.shop",
+                                  "runtime.config.pw", "runtime.members.shop.ip", "uidgid.uid.pw",
                                   "quorum.device.heuristics.exec_db", "resources.process.a.password", "system.password"})
         EXPECT_EQ(dump_with_own_values(key + "=a=b\n"), key + "=(left out)\n");
 }
@@ -23,6 +24,15 @@ TEST(OwnValues, StoredLinesLoseForeignValues) {
         "motet: reload: x-db: (left out)\nreload: a.b: (left out)\n(\"sh\") cmap_set \"a.b = (left out)\"; e\n");
     const std::string json = json_with_own_values(R"-({"a": ["x-db: plum (new)"], "subject": "a.b = plum", "n": 1})-");
     EXPECT_TRUE(!json.contains("plum") && json.contains("x-db") && json.contains("\"n\"")) << json;
+}
+
+TEST(OwnValues, AFaultOfTheFileIsQuotedOnlyForAKeyOfMotet) {
+    const std::string own = "12:30:45: /a:3:1: totem.token: expected a number\nfd00:1:2:3: /b\n";
+    EXPECT_EQ(log_with_own_values(own), own);
+    EXPECT_EQ(log_with_own_values("/a:3:1: warning: x-db: \"plum\" has\n/a:3:1: x-p=plum\nset \"totem.my key = plum\"\n"),
+              "/a:3:1: warning: (left out)\n/a:3:1: (left out)\nset \"totem.my key = (left out)\"\n");
+    EXPECT_EQ(dump_with_own_values("config.reload_error_message=/a:1:1: totem.token: no\\x0A/a:2:1: x-p:plum\n"),
+              "config.reload_error_message=/a:1:1: totem.token: no\\x0A/a:2:1: (left out)\n");
 }
 
 }  // namespace

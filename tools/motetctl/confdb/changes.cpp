@@ -8,6 +8,7 @@
 #include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/config/key_access.h"
+#include "libs/config/schema.h"
 #include "libs/wire/client_objects.h"
 
 namespace motet::ctl {
@@ -145,7 +146,10 @@ Status ConfdbChanges::load(const std::string& file_name, std::string_view text) 
         Status checked = Error{"PATH=VALUE is needed"};
         if (equals != std::string::npos) {
             const auto said = types.find(path + "=");
-            const std::optional<Type> type = said == types.end() ? other_type : tree_text::type_named(said->second);
+            const bool is_known = config::find_key(tree_text::flat_name(path)) != nullptr;
+            const std::optional<Type> type = said != types.end() ? tree_text::type_named(said->second)
+                                             : is_known          ? std::nullopt
+                                                                 : other_type;
             checked = check_key(path, tree_text::unescaped(line.substr(equals + 1)), true, type, true);
         } else if (types.contains(path)) {
             checked = assign(path, true);

@@ -112,7 +112,10 @@ int convert(const Invocation& invocation, const std::string& file) {
     const bool for_corosync = invocation.given.has("for-corosync");
     if (const std::string why = against_conversion(invocation, file, for_corosync); !why.empty())
         return std::fprintf(stderr, "motetctl: %s\n", printable(why).c_str()), kNothing;
-    return become_reader({for_corosync ? "--for-corosync" : "--convert", "--config", file});
+    // A start reads the uidgid.d beside a link, and not that beside its target.
+    std::error_code missing;
+    const std::string own = config_at_rest(), name = std::filesystem::equivalent(file, own, missing) ? own : file;
+    return become_reader({for_corosync ? "--for-corosync" : "--convert", "--config", name});
 }
 
 }  // namespace

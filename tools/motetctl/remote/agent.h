@@ -20,5 +20,7 @@ std::function<change::Reply(const change::Action&)> make_agent(const Invocation&
 
 // The files of this node's part of a report, by name.
 std::map<std::string, std::string> collect_report(const Invocation& invocation, const std::string& config_file);
+// One such file of another node, without what this release keeps back.
+std::string censored_again(const std::string& name, const std::string& part);
 
 }  // namespace motet::ctl

@@ -13,4 +13,7 @@ std::string dump_with_own_values(std::string_view dump);
 std::string log_with_own_values(std::string_view log);
 std::string json_with_own_values(std::string_view json);
 
+// Whichever of these fits a part of a report. The reader has censored the part "configuration".
+std::string part_with_own_values(const std::string& name, std::string_view part);
+
 }  // namespace motet::ctl

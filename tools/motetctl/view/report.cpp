@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "libs/base/format.h"
+#include "libs/base/version.h"
 #include "tools/motetctl/change/survey.h"
 #include "tools/motetctl/commands.h"
 #include "tools/motetctl/fields.h"
@@ -29,8 +30,11 @@ Status add_parts(const change::Reply& reply, const std::string& folder, FileText
     if (!reply.error.empty()) return Error{reply.error};
     if (reply.files.size() > kPartsMax) return Error{"its answer cannot be understood"};
     files[folder] = "";
+    // Another release may keep back less.
+    const auto release = reply.files.find("version");
+    const bool is_ours = release != reply.files.end() && release->second.ends_with(formatted(" {}\n", version()));
     for (const auto& [name, contents] : reply.files)
-        if (is_host(name) && name[0] != '.') files[folder + name] = contents;
+        if (is_host(name) && name[0] != '.') files[folder + name] = is_ours ? contents : censored_again(name, contents);
     return Done{};
 }
 

@@ -56,6 +56,11 @@ std::string without_secrets(std::string_view part, const Pieces& pieces) {
 
 }  // namespace
 
+std::string censored_again(const std::string& name, const std::string& part) {
+    Pieces known;
+    return name == "configuration" ? censored(part, "configuration", known) : part_with_own_values(name, part);
+}
+
 std::map<std::string, std::string> collect_report(const Invocation& invocation, const std::string& config_file) {
     std::map<std::string, std::string> parts;
     const Result<std::string> text = read_file(config_file);
@@ -94,10 +99,7 @@ std::map<std::string, std::string> collect_report(const Invocation& invocation, 
 
     std::map<std::string, std::string> out;
     for (const auto& [name, whole] : parts) {
-        const auto with_own_values = name == "cmap"            ? dump_with_own_values
-                                     : name.ends_with(".json") ? json_with_own_values
-                                                               : log_with_own_values;
-        const std::string part = without_secrets(with_own_values(whole), pieces);
+        const std::string part = without_secrets(part_with_own_values(name, whole), pieces);
         out[name] = part.substr(part.size() - std::min(part.size(), kPartMax));
     }
     return out;

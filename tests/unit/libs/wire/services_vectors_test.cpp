@@ -248,7 +248,8 @@ const std::map<std::uint32_t, Kind> kServiceKinds = {
                                                                  {votequorum::kQdeviceRegistered, "QDEVICE_REGISTERED"},
                                                                  {votequorum::kQdeviceAlive, "QDEVICE_ALIVE"},
                                                                  {votequorum::kQdeviceCastVote, "QDEVICE_CAST_VOTE"},
-                                                                 {votequorum::kQdeviceMasterWins, "QDEVICE_MASTER_WINS"}};
+                                                                 {votequorum::kQdeviceMasterWins, "QDEVICE_MASTER_WINS"},
+                                                                 {votequorum::kExtraInfo, "QDEVICE_EXTRA_INFO_SET"}};
           json names = json::array();
           for (const auto& [flag, flag_name] : flags) {
               if (info.flags & flag) names.push_back(flag_name);
@@ -389,7 +390,7 @@ protected:
 
 TEST_F(ServiceVectors, DecodeToTheirRecordedFields) {
     const std::vector<Vector> all = vectors();
-    EXPECT_EQ(all.size(), 49u);
+    EXPECT_EQ(all.size(), 53u);
     for (const Vector& v : all) {
         if (!v.ours()) continue;
         EXPECT_EQ(message_json(v.message, false), v.decoded) << v.name;
