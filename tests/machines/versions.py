@@ -54,7 +54,7 @@ def present_packages() -> tuple[dict[str, str], dict[str, str]]:
     stanzas = dict(re.findall(r"^Package: (\S+)\n((?:.+\n)*)", control, re.M))
     relations = dict.fromkeys(stanzas, "")
     for name, stanza in stanzas.items():
-        for field, value in re.findall(r"^(Depends|Provides|Breaks|Conflicts): (.*)", stanza, re.M):
+        for field, value in re.findall(r"^(Depends|Provides|Conflicts): (.*)", stanza, re.M):
             if ours := [one.strip() for one in value.split(",") if one.split()[0] in stanzas]:
                 relations[name] += f"{field}: {', '.join(ours)}\n"
     return dict.fromkeys(stanzas, own) | {"corosync": re.findall(r" -v(\S+)", told)[0]}, relations

@@ -9,7 +9,6 @@
 
 #include "libs/base/format.h"
 #include "libs/base/text.h"
-#include "libs/base/version.h"
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/config.h"
 #include "tools/motetctl/config/reading.h"
@@ -72,8 +71,7 @@ migrate::Machine this_machine() {
     for (const char* unit : {"pve-ha-lrm", "pve-ha-crm"})
         if (unit_state(unit).active) machine.proxmox_ha.insert(unit);
     const std::string package = run_one({{"dpkg-query", "-W", "-f", "${Version}", "corosync"}}, kLookLimit).output;
-    const std::string provided = formatted("{}+motet", kCorosyncVersion);
-    machine.newer_package = run_one({{"dpkg", "--compare-versions", package, "gt", provided}}, kLookLimit).status == 0;
+    machine.newer_package = run_one({{"dpkg", "--compare-versions", package, "gt", "3.1.9+motet"}}, kLookLimit).status == 0;
     return machine;
 }
 
