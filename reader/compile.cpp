@@ -72,6 +72,7 @@ public:
         yaml_ = document.yaml;
         ignored_keys();
         if (!document.yaml) corosync_defaults();
+        if (!document.yaml && input_.running) keep_cipher();
         set_encryption_defaults(snapshot_, document.yaml, has_key());
         old_names();
         addresses();
@@ -99,6 +100,14 @@ private:
             running && running->transport == config::Transport::knet)
             return running->knet.crypto.on();
         return input_.keyfile_exists || snapshot_.get("totem.key");
+    }
+    // Corosync 3.2 would go on encrypting with such a file, and 3.1 would not.
+    void keep_cipher() {
+        const config::TotemSettings running = config::derive(*input_.running);
+        if (running.transport == config::Transport::knet && running.encrypted && snapshot_.value("totem.transport"_key) == "knet" &&
+            snapshot_.get_or("totem.crypto_hash", "none") != "none" && !snapshot_.get("totem.crypto_cipher") && !snapshot_.get("totem.secauth"))
+            problems_.fail(place("totem.crypto_hash"), "totem.crypto_hash",
+                           "alone would turn encryption off; write crypto_cipher too, as aes256 or none");
     }
     void object_to(const config::Finding& finding) {
         problems_.object(place(finding.key), finding.key, finding.text, consequence_of(finding));

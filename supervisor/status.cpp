@@ -67,7 +67,8 @@ status::Supervisor OwnStatus::on_disk(const std::string& key) const {
     if (const auto ignored = reloads_.ignored_file()) found.ignored_config = ignored->text;
     if (const std::string exposed = reloads_.key_exposure(); !exposed.empty()) found.key_exposed = exposed;
     if (const std::string unused(node_.snapshot().get_or(config::kDecidingKey, ""));
-        !node_.snapshot().get("totem.crypto_cipher") && (unused == "totem.key" || access(unused.c_str(), F_OK) == 0))
+        !node_.snapshot().get("totem.crypto_cipher") &&
+        (unused == "totem.key" || faccessat(AT_FDCWD, unused.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) == 0))
         found.unused_key = unused;
     if (access(mark.c_str(), F_OK) == 0) found.audit_incomplete = mark;
     const std::string file = other_digest(node_.config_file, node_.snapshot().get_or(config::kFileDigest, ""));

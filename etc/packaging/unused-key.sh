@@ -19,7 +19,7 @@ has_unused_key() {
     key=${key:-/etc/corosync/authkey}
     [ -z "$(setting key)" ] || key=totem.key
     [ -n "$totem" ] && [ -z "$(setting crypto_cipher)$(setting crypto_hash)$(setting secauth)$(setting transport | grep -vx knet)" ] &&
-        { [ "$key" = totem.key ] || [ -e "$key" ]; }
+        { [ "$key" = totem.key ] || [ -e "$key" ] || [ -L "$key" ]; }
 }
 
 say_unused_key() {

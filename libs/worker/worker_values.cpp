@@ -15,7 +15,7 @@ struct Known {
     const char* name;
     unsigned kinds;   // of messages between nodes
 };
-constexpr std::array<Known, 6> kKnown{{{"cmap", 1}, {"cfg", 5}, {"cpg", 7}, {"quorum", 0}, {"pload", 2}, {"votequorum", 4}}};
+constexpr std::array<Known, 6> kKnown{{{"cmap", 1}, {"cfg", 5}, {"cpg", 7}, {"quorum", 0}, {"pload", 2}, {"votequorum", 5}}};
 
 }  // namespace
 

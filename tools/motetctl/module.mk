@@ -33,6 +33,7 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/remote/pacemaker_status.cpp tools/motetctl/remote/pacemaker_status.h \
 	tools/motetctl/remote/fencing.cpp tools/motetctl/remote/fencing.h \
 	tools/motetctl/confdb/text.cpp tools/motetctl/confdb/text.h tools/motetctl/view/own_values.cpp tools/motetctl/view/own_values.h \
+	tools/motetctl/change/silent_files.cpp tools/motetctl/change/silent_files.h \
 	tools/motetctl/unit_options.cpp tools/motetctl/unit_options.h tools/motetctl/migrate/site_files.cpp tools/motetctl/migrate/site_files.h \
 	tools/motetctl/migrate/steps.cpp tools/motetctl/migrate/steps.h
 tools_libmotetctl_la_SOURCES += tools/motetctl/view/explain.cpp tools/motetctl/view/explain.h

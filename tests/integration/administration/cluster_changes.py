@@ -169,15 +169,17 @@ def unused_key(site: Site) -> None:
     """Clear text by a silent file. A key that appears there would be used from the next start on."""
     site.wipe()
     nodes = "".join(f"node {{\nnodeid: {i}\nring0_addr: 10.9.0.{i}\n}}\n" for i in (1, 2))
+    key = site.key_of_each()
     for n in (1, 2):
-        site.file(n).write_text(f"totem {{\nversion: 2\ncluster_name: old\nkeyfile: {site.key(n)}\n}}\nnodelist {{\n{nodes}}}\n")
+        site.file(n).write_text(f"totem {{\nversion: 2\ncluster_name: old\nkeyfile: {key}\n}}\nnodelist {{\n{nodes}}}\n")
         site.on(n)
     site.wait_ring(1, 2)
     site.key(2).write_bytes(os.urandom(256))
     refuses(site, 1, "crypto_cipher: none", "cluster", "restart")
-    for n in (1, 2):
-        site.edit(n, "version: 2", "version: 2\ncrypto_cipher: none")
-    site.run(1, "corosync-cfgtool", "-R").check_returncode()
+    site.edit(1, "version: 2", "version: 2\ntoken: 2000")
+    refuses(site, 1, "crypto_cipher: none", "apply", "--force")
+    site.edit(1, "token: 2000", "crypto_cipher: none")
+    does(site, 1, "apply")
     does(site, 1, "cluster", "restart")
 
 

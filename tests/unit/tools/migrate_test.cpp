@@ -47,6 +47,7 @@ TEST(Migrate, MotetHasToEncryptWhereThisCorosyncDoes) {
     EXPECT_TRUE(obstacle("enforce_encryption", true, "none").contains("no key at /authkey"));
     EXPECT_TRUE(obstacle("enforce_encryption", false, "none").contains("crypto_cipher: aes256"));
     EXPECT_TRUE(obstacle("unencrypted", true, "aes256").contains("crypto_cipher: none"));
+    EXPECT_EQ(obstacle("version '3.2.0'\nMotet 0.9.0, in its place", true, "aes256"), "");
     EXPECT_EQ(obstacle("unencrypted", true, "none") + obstacle("", false, "aes256"), "");
 }
 

@@ -4,6 +4,7 @@
 #include "libs/base/text.h"
 #include "tools/motetctl/change/device.h"
 #include "tools/motetctl/change/reloads.h"
+#include "tools/motetctl/change/silent_files.h"
 #include "tools/motetctl/change/stack_guards.h"
 #include "tools/motetctl/change/witness.h"
 
@@ -162,12 +163,10 @@ void plan_command(const Survey& survey, const Request& request, Plan& plan) {
 Plan plan_for(const Survey& survey, const Request& request) {
     Plan plan(survey);
     const File& disk = survey.here().disk;
-    const auto with_unused_key =
-        std::ranges::find_if(survey.machines, [](const Machine& one) { return one.ours && !one.seen.unused_key.empty(); });
     if (std::ranges::any_of(survey.machines, [](const Machine& one) { return one.seen.proxmox; }))
         plan.refusal = kUnderProxmox;
-    else if (with_unused_key != survey.machines.end() && request.verb != Verb::look && request.verb != Verb::reset)
-        plan.refusal = formatted("on {}, {}", with_unused_key->called(), with_unused_key->seen.unused_key);
+    else if (const auto why = against_silent_files(survey, request))
+        plan.refusal = *why;
     else if (request.verb != Verb::create && request.verb != Verb::reset && survey.settings().nodes().empty())
         plan.refusal =
             disk.path.empty()

@@ -25,7 +25,7 @@ struct File {
     std::vector<Node> removed;
     bool yaml = true, inline_key = false;
     std::string key_path, key_fingerprint;
-    std::string deciding_key = {};  // as config::kDecidingKey; known on its own machine only
+    std::string deciding_key = {};  // as config::kDecidingKey
     std::string text, key;          // only where secrets were asked for
 };
 
@@ -75,7 +75,6 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     Settings in_force, loaded;                          // the second has what waits for a restart, too
     std::string key_in_force, not_in_force, ignored_config;
     std::string held_mounts;  // what Health says of file systems that its engine keeps mounted
-    std::string unused_key;   // why it would encrypt after a restart, although it sends clear text now
     bool file_changed = false;
     Words waiting;  // for a restart: keys and programs
     int health = -1;

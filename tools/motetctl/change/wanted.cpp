@@ -157,9 +157,6 @@ void Editor::move_to_udps(Settings target) {
     const config::TotemSettings totem = config::derive(knet->snapshot());
     for (const char* key : {"totem.crypto_cipher", "totem.crypto_hash", "totem.secauth"}) target.set(key, knet->get(key));
     Settings both = target;
-    // The key that udps needs would turn on the encryption of knet in a file that is silent about it.
-    if (!totem.knet.crypto.on() && knet->get("totem.crypto_hash").empty() && knet->get("totem.secauth").empty())
-        both.set("totem.crypto_cipher", "none");
     both.set("allow_unencrypted", knet->get("allow_unencrypted"));
     target.set("allow_unencrypted", "");
     both.set("totem.transport", "knet");

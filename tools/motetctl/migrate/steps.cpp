@@ -101,6 +101,7 @@ Steps steps_for(const Machine& machine) {
 }
 
 void compare_encryption(const Machine& machine, const config::Snapshot& motets, const std::string& file, Steps& steps) {
+    if (machine.version.contains("\nMotet ")) return;  // it is installed already, and says nothing about the other nodes
     const config::TotemSettings totem = config::derive(motets);
     const auto deciding = motets.get(config::kDecidingKey);
     if (!machine.version.contains(ctl::fixed::kEnforcesEncryption)) {

@@ -11,7 +11,6 @@
 
 #include "libs/base/format.h"
 #include "libs/base/unique_fd.h"
-#include "libs/base/unused_key.h"
 #include "libs/base/version.h"
 #include "libs/config/changes.h"
 #include "libs/config/default_file.h"
@@ -192,10 +191,6 @@ Status Agent::look(Seen& seen) {
         seen.disk = seen.running ? read_configuration(*text, path_, seen.id, seen.loaded.nodes().size() == 2)
                                  : read_at_rest(*text, path_, true);
     if (good && !text && access(path_.c_str(), F_OK) == 0) good = text.error();
-    if (const config::TotemSettings running = config::derive(in_force_);
-        seen.running && running.transport == config::Transport::knet && !running.knet.crypto.on() &&
-        !seen.disk.deciding_key.empty() && seen.disk.settings && !seen.disk.settings->get("totem.crypto_cipher").empty())
-        seen.unused_key = about_unused_key(path_, seen.disk.deciding_key);
     // A node that needs a key only after its restart has not read one yet, and will take that on its disk.
     if (seen.running && seen.loaded.needs_key() && !seen.in_force.needs_key())
         seen.key_in_force = seen.disk.key_fingerprint;

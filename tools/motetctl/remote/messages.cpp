@@ -83,6 +83,7 @@ struct Fields {
         (*this)("key", file.key);
         plain("key_on_disk", file.key_fingerprint);
         plain("fault", file.fault);
+        plain("deciding_key", file.deciding_key);
         plain("self", file.self);
         plain("yaml", file.yaml);
         plain("inline_key", file.inline_key);
@@ -100,7 +101,6 @@ struct Fields {
                                          {"key_in_force", &seen.key_in_force},
                                          {"not_in_force", &seen.not_in_force},
                                          {"held_mounts", &seen.held_mounts},
-                                         {"unused_key", &seen.unused_key},
                                          {"witness_identity", &seen.witness_identity},
                                          {"witness_key", &seen.witness_key},
                                          {"ignored_config", &seen.ignored_config}})

@@ -11,6 +11,7 @@
 #include <sstream>
 
 #include "libs/base/format.h"
+#include "libs/base/unused_key.h"
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/files.h"
@@ -129,6 +130,11 @@ Result<Prepared> prepare(const File& own, const change::Contents& contents, Node
                 edits.comments.push_back(comment);
         const Result<Edited> next = edits.empty() ? Edited{out.text, true} : edited(out.text, out.path, edits);
         if (!next) return next.error();
+        // No edit takes away a cipher that a key implies, be it one that is there or the one that is about to be written.
+        if (const auto key = out.snapshot.get(config::kDecidingKey);
+            key && next->text == out.text && contents.settings.get("totem.crypto_cipher").empty() &&
+            (out.snapshot.get("totem.crypto_cipher") || contents.settings.needs_key()))
+            return Error{about_unused_key(out.path, *key)};
         if (next->text == out.text) return out;
         if (round == kEditRounds)
             return Error{out.path + " does not have the wanted settings after the edit; edit the file by hand"};
