@@ -26,6 +26,8 @@ void take_access(const Input& input, Document& document, Problems& problems) {
     for (const Source& source : input.uidgid) {
         const std::size_t before = document.parts.size();
         for (Part& part : parse(source.name, source.text, syntax_of_access(source), problems).parts) {
+            if (part.path != "uidgid" && !part.settings.empty())
+                problems.fail(part.settings[0].at, part.path, "only uidgid sections may stand in this file; remove it");
             if (part.path != "uidgid") continue;
             part.parent = 0;
             document.parts.push_back(std::move(part));
@@ -39,8 +41,8 @@ void take_access(const Input& input, Document& document, Problems& problems) {
 void refuse_unclear_access(const Document& document, Problems& problems) {
     for (const Part& part : document.parts)
         for (const Setting& one : part.settings)
-            if (part.path == "uidgid" && !one.name.starts_with("x-") &&
-                (one.value.empty() || config::find_key("uidgid", one.name) == nullptr))
+            if ((part.path + ".").starts_with("uidgid.") && !one.name.starts_with("x-") &&
+                (one.value.empty() || config::find_key(part.path, one.name) == nullptr))
                 problems.fail(one.at, "uidgid." + one.name, "does not say who may do what; correct it or remove it");
 }
 

@@ -179,7 +179,7 @@ def unused_key(site: Site) -> None:
     site.edit(1, "version: 2", "version: 2\ntoken: 2000")
     refuses(site, 1, "crypto_cipher: none", "apply", "--force")
     site.edit(1, "token: 2000", "crypto_cipher: none")
-    does(site, 1, "apply")
+    does(site, 1, "apply", "--overwrite")
     does(site, 1, "cluster", "restart")
 
 
