@@ -45,7 +45,7 @@ logrotatedir = $(sysconfdir)/logrotate.d
 dist_logrotate_DATA = etc/packaging/logrotate/motet
 # Only the packages have this rule, as they keep a site's edit. It has to stay the same bytes as that of Debian's corosync, or dpkg
 # would stop and ask about such an edit.
-EXTRA_DIST += etc/packaging/logrotate/corosync etc/packaging/unused-key.sh
+EXTRA_DIST += etc/packaging/logrotate/corosync etc/packaging/two-rules.sh etc/packaging/unused-key.sh
 motetdatadir = $(datadir)/motet
 dist_motetdata_DATA = etc/packaging/one-node.yaml etc/packaging/unit.sh
 script_SCRIPTS = etc/packaging/motet-upgrade etc/packaging/motet-remove-0.8

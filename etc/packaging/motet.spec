@@ -94,32 +94,41 @@ rm -f %{buildroot}%{_libdir}/*.la
 cp "$(ls %{_datadir}/licenses/yaml-cpp*/LICENSE %{_datadir}/doc/libyaml-cpp-dev/copyright 2>/dev/null | head -n 1)" \
     %{buildroot}%{documents}/yaml-cpp.copyright
 sed 's|/var/log/corosync/|/var/log/cluster/|' etc/packaging/logrotate/corosync >%{buildroot}%{_sysconfdir}/logrotate.d/corosync
-{ cat etc/packaging/unused-key.sh; echo refuse_over_0_8; } >refusal.sh
+# rpm puts a script's file behind its body. So each body is a function, which the file calls.
+{ cat etc/packaging/unused-key.sh; echo refuse_over_0_8; echo 'body "$@"'; } >pre.sh
+{ cat etc/packaging/two-rules.sh; echo 'body "$@"'; } >posttrans.sh
 mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d
 
 %check
 %make_build check
 
-%pre -f refusal.sh
-[ -e %{_sysconfdir}/logrotate.d/corosync ] || { mkdir -p %{_localstatedir}/lib/rpm-state && touch %{adds_rule}; } || :
-# In an exchange rpm erases Corosync after this package is installed, and that disables the unit, whose name both share.
-rm -f %{was_enabled}
-if [ "$1" = 1 ] && [ "$(systemctl is-enabled corosync.service 2>/dev/null)" = enabled ]; then
-    mkdir -p %{_localstatedir}/lib/rpm-state && touch %{was_enabled} || :
-fi
+%pre -f pre.sh
+body() {
+    [ -e %{_sysconfdir}/logrotate.d/corosync ] || { mkdir -p %{_localstatedir}/lib/rpm-state && touch %{adds_rule}; } || :
+    if [ "$1" = 1 ] && [ -e %{_sbindir}/corosync ] && ! grep -q enforce_encryption %{_sbindir}/corosync && has_unused_key; then
+        say_unused_key "only then restart it"
+    fi
+    # In an exchange rpm erases Corosync after this package is installed, and that disables the unit, whose name both share.
+    rm -f %{was_enabled}
+    if [ "$1" = 1 ] && [ "$(systemctl is-enabled corosync.service 2>/dev/null)" = enabled ]; then
+        mkdir -p %{_localstatedir}/lib/rpm-state && touch %{was_enabled} || :
+    fi
+}
 
-%posttrans
-# A rule that was not there before must not take the log from one of the site, or from an edited one of 0.8.
-if [ -e %{adds_rule} ] &&
-    LC_ALL=C logrotate --debug /etc/logrotate.conf 2>&1 | grep -q '^error: .*duplicate log entry for /var/log/cluster/corosync.log'; then
-    rm -f %{_sysconfdir}/logrotate.d/corosync
-elif [ -e %{adds_rule} ] && [ -f /var/log/cluster/corosync.log.1 ] && [ ! -e /var/log/cluster/corosync.log.1.gz ]; then
-    # The rule of 0.8 compressed a day late, and this one would overwrite that day.
-    gzip /var/log/cluster/corosync.log.1 || :
-fi
-rm -f %{adds_rule}
-[ ! -e %{was_enabled} ] || systemctl enable corosync.service >/dev/null 2>&1 || :
-rm -f %{was_enabled}
+%posttrans -f posttrans.sh
+body() {
+    log=/var/log/cluster/corosync.log
+    # A rule that was not there before must not take the log from one of the site, or from an edited one of 0.8.
+    if [ -e %{adds_rule} ] && has_two_rules $log; then
+        rm -f %{_sysconfdir}/logrotate.d/corosync
+    elif [ -e %{adds_rule} ] && [ -e %{_sysconfdir}/logrotate.d/corosync ] && [ -f $log.1 ] && [ ! -e $log.1.gz ]; then
+        # The rule of 0.8 compressed a day late, and this one would overwrite that day.
+        gzip $log.1 || :
+    fi
+    rm -f %{adds_rule}
+    [ ! -e %{was_enabled} ] || systemctl enable corosync.service >/dev/null 2>&1 || :
+    rm -f %{was_enabled}
+}
 
 %post
 mkdir -p %{_sysconfdir}/motet %{_sysconfdir}/corosync/uidgid.d
@@ -153,12 +162,17 @@ systemctl daemon-reload >/dev/null 2>&1 && systemctl try-restart motet-witness.s
 %preun witness
 [ "$1" != 0 ] || systemctl disable --now motet-witness.service >/dev/null 2>&1 || :
 
-%pre libs -f refusal.sh
+%pre libs -f pre.sh
 # Until its restart, an engine of 0.8 needs its own library for each service that it starts. The loader prefers this copy.
-if [ -e %{_libexecdir}/motet/motet-membership ] && [ ! -e %{_libexecdir}/motet/engine ] && mkdir -m 755 /usr/lib/motet-0.8; then
-    cp -a -t /usr/lib/motet-0.8 %{_libdir}/libmotet-service.so.* &&
-        echo /usr/lib/motet-0.8 >%{_sysconfdir}/ld.so.conf.d/00-motet-0.8.conf && /sbin/ldconfig || :
-fi
+body() {
+    if [ -e %{_libexecdir}/motet/motet-membership ] && [ ! -e %{_libexecdir}/motet/engine ] && mkdir -m 755 /usr/lib/motet-0.8; then
+        cp -a -t /usr/lib/motet-0.8 %{_libdir}/libmotet-service.so.* &&
+            echo /usr/lib/motet-0.8 >%{_sysconfdir}/ld.so.conf.d/00-motet-0.8.conf && /sbin/ldconfig || :
+    fi
+}
+
+%pre devel -f pre.sh
+body() { :; }
 
 %post libs -p /sbin/ldconfig
 %postun libs -p /sbin/ldconfig

@@ -1,17 +1,31 @@
 # shellcheck shell=sh
+# The unit's command and the values of its two variables, with all drop-ins.
+start_command() {
+    of_unit() { systemctl show --value --property="$1" corosync.service 2>/dev/null || true; }
+    of_unit ExecStart
+    for name in COROSYNC_OPTIONS MOTET_OPTIONS; do
+        {
+            of_unit Environment | xargs -n 1 || true
+            # shellcheck disable=SC2046
+            cat /etc/sysconfig/corosync /etc/default/corosync /etc/default/motet $(of_unit EnvironmentFiles | cut -d' ' -f1) </dev/null
+        } 2>/dev/null | sed -En ":more; /\\\\$/ { N; s/\\\\\\n//; b more }; s/^\\s*$name\\s*=//p" | tail -n 1
+    done
+}
+
 # Whether the file of a start names no cipher although its key exists. Corosync 3.1 and Motet 0.8 then send clear text, and this
 # release encrypts. The packages ask before their own parser is unpacked, so this reads the lines itself. It sets $config and $key.
 has_unused_key() {
-    config=$(cat /etc/sysconfig/corosync /etc/default/corosync /etc/default/motet 2>/dev/null | tr "\"'=\r" '    ' |
-        sed -En '/^\s*[#;]/d; s/^(.* )?(-[fprtv]*c *|--co[nfig]* +)(\/\S+).*/\3/p' | tail -n 1)
+    config=$(start_command | tr "\"'=\r" '    ' | sed -En 's/^(.* )?(-[fprtv]*c *|--co[nfig]* +)(\/\S+).*/\3/p' | tail -n 1)
     if [ -z "$config" ] && [ -e /etc/motet/motet.yaml ] && ! cmp -s /etc/motet/motet.yaml /usr/share/motet/one-node.yaml; then
         config=/etc/motet/motet.yaml
     fi
     config=${config:-/etc/corosync/corosync.conf}
-    totem=$(tr '\r' '\n' 2>/dev/null <"$config" | LC_ALL=C awk '
+    # Under any other name, "totem: {" is YAML, which 0.8 encrypts too.
+    case $config in *.conf) colon=: ;; *) colon= ;; esac
+    totem=$(tr '\r' '\n' 2>/dev/null <"$config" | LC_ALL=C awk -v colon="$colon" '
         { sub(/^[^!-~]+/, ""); sub(/[ \t]+$/, "") }
         /^#/ { next }
-        /\{/ { if (depth++ == 0) { inside = /^totem[ \t:]*\{/; if (inside) print "totem" }; next }
+        /\{/ { if (depth++ == 0) { inside = $0 ~ "^totem[ \t" colon "]*[{]"; if (inside) print "totem" }; next }
         /^\}/ { depth--; next }
         inside && depth == 1 { sub(/[ \t]*:[ \t]*/, "="); print }')
     setting() { printf '%s\n' "$totem" | LC_ALL=C sed -n "s/^$1=//p" | tail -n 1; }
@@ -38,8 +52,11 @@ refuse_over_0_8() {
 # For the first script that runs while Debian's Corosync is still known: it may be a build that sends clear text by default.
 after_clear_text=/run/motet-after-clear-text
 look_at_corosync() {
-    case $(dpkg-query -W -f '${Version}' corosync 2>/dev/null) in
-        '' | *+motet) ;;
-        *) grep -qs enforce_encryption /usr/sbin/corosync || touch $after_clear_text ;;
-    esac
+    version=$(dpkg-query -W -f '${Version}' corosync 2>/dev/null) || return 0
+    case $version in '' | *+motet) return 0 ;; esac
+    if [ -e /usr/sbin/corosync ]; then
+        grep -q enforce_encryption /usr/sbin/corosync || touch $after_clear_text
+    elif dpkg --compare-versions "$version" lt 3.2~; then
+        touch $after_clear_text
+    fi
 }

@@ -4,7 +4,7 @@ import functools
 from collections.abc import Callable
 from pathlib import Path
 
-from lab import Checks, back_to_corosync, evidence, install, ring_of, run, succeeds, tool
+from lab import Checks, apt, back_to_corosync, evidence, install, ring_of, run, succeeds, tool
 
 NODE = "n"
 LOGS = ("/var/log/corosync/corosync.log", "/var/log/cluster/monitor.log")
@@ -13,6 +13,8 @@ OWN_RULE = "".join(f"{log} {{\n daily\n rotate 365\n compress\n missingok\n}}\n"
 SILENT = "totem {\n version: 2\n cluster_name: silent\n}\nnodelist {\n node {\n name: n\n nodeid: 1\n ring0_addr: n\n }\n}\n"
 SILENT += "quorum {\n provider: corosync_votequorum\n}\n"
 LINE = '"crypto_cipher: none"'
+DROP_INS = "/etc/systemd/system/corosync.service.d"
+DROP_IN = '[Service]\nEnvironment="COROSYNC_OPTIONS=-c /etc/corosync/site.conf"\n'
 VERSIONS = "dpkg --list corosync motet 'libmotet*'"
 
 
@@ -64,6 +66,17 @@ def edited_last_rule(checks: Checks, packages: Path, last: Path) -> None:
     run(NODE, f"sed -i 's/rotate 31/rotate 365/' {RULES}/10-motet")
     install(NODE, packages)
     night_keeps_all(checks, "an edit of the last release's rule")
+    run(NODE, f"rm {RULES}/10-motet")
+    install(NODE, packages, "--reinstall -o Dpkg::Options::=--force-confmiss")
+    checks.that("the manual's command brings the new rules", succeeds(NODE, f"test -e {RULES}/motet -a -e {RULES}/corosync"))
+
+
+def pattern_without_log(checks: Checks, packages: Path, _last: Path) -> None:
+    run(NODE, "systemctl stop corosync; DEBIAN_FRONTEND=noninteractive apt-get -y purge corosync")
+    run(NODE, f"rm -f {LOGS[0]}; cat >{RULES}/site", text=OWN_RULE.replace("corosync.log", "*.log"))
+    install(NODE, packages)
+    checks.that("a site's pattern keeps a log that does not exist yet", not succeeds(NODE, f"test -e {RULES}/corosync"))
+    night_keeps_all(checks, "that pattern")
 
 
 def runs_in_clear_text() -> str:
@@ -88,6 +101,10 @@ def unused_key_of_corosync(checks: Checks, packages: Path, _last: Path) -> None:
     checks.that("the check refuses, and names the line", LINE in said and said.endswith("status 1") and "systemctl" not in said, said)
     said = install(NODE, packages)
     checks.that("apt installs, restarts nothing, and names it", LINE in said and succeeds(NODE, f"test -e /proc/{pid}/exe"), said)
+    run(NODE, f"cd /etc/corosync; mv corosync.conf site.conf; mkdir -p {DROP_INS}; cat >{DROP_INS}/site.conf", text=DROP_IN)
+    said = install(NODE, packages, "--reinstall")
+    checks.that("so does an update, with -c in a drop-in", "site.conf names no" in said and succeeds(NODE, f"test -e /proc/{pid}/exe"), said)
+    run(NODE, f"cd /etc/corosync; mv site.conf corosync.conf; rm {DROP_INS}/site.conf; systemctl daemon-reload")
     settles(checks, lambda: None)
     checks.that("and Corosync has ended", not succeeds(NODE, f"test -e /proc/{pid}/exe"))
 
@@ -104,10 +121,19 @@ def unused_key_of_last(checks: Checks, packages: Path, last: Path) -> None:
     settles(checks, functools.partial(install, NODE, packages))
 
 
+def unused_key_of_removed(checks: Checks, packages: Path, last: Path) -> None:
+    install(NODE, last)
+    runs_in_clear_text()
+    apt(NODE, "remove motet")
+    said = install(NODE, packages)
+    checks.that("after a removal of the last release nothing starts", LINE in said and not succeeds(NODE, "motetctl status"), said)
+    settles(checks, lambda: None)
+
+
 def check(checks: Checks, root: Path, packages: Path, last: Path) -> None:
     """`root` has Debian's corosync."""
-    rules = (edited_rule, removed_rule, untouched_rule, overridden_rule, edited_last_rule)
-    for part in (*rules, unused_key_of_corosync, unused_key_of_last):
+    rules = (edited_rule, removed_rule, untouched_rule, overridden_rule, edited_last_rule, pattern_without_log)
+    for part in (*rules, unused_key_of_corosync, unused_key_of_last, unused_key_of_removed):
         tool("up", NODE, "--from", root)
         part(checks, packages, last)
         tool("down", NODE)

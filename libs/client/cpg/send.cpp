@@ -170,7 +170,7 @@ cs_error_t cpg_zcb_free(cpg_handle_t handle, void* buffer) {
 cs_error_t cpg_zcb_mcast_joined(cpg_handle_t handle, cpg_guarantee_t guarantee, void* msg, size_t msg_len) {
     const Connections::Ref ref = connections.get(handle);
     if (!ref) return CS_ERR_BAD_HANDLE;
-    if (msg_len > wire::kZeroCopyMax) return CS_ERR_TOO_BIG;
+    if (msg_len > wire::kMessageMax) return CS_ERR_TOO_BIG;
     {
         const std::lock_guard lock(ref->mutex);
         const auto found = ref->buffers.find(msg);

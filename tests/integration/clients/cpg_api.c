@@ -2,7 +2,7 @@
  * cpg_api - the behaviour of libcpg case by case, through its public functions only; the same program runs against Motet
  * and against corosync with its own library.
  *
- *   cpg_api --engine motet|corosync
+ *   cpg_api --engine motet|corosync|corosync-3.2
  *
  * One line a case. Where Motet differs from corosync on purpose both expectations stand in the case: look for `motet`.
  * The node must be alone in its ring.
@@ -30,7 +30,7 @@
 #define SEEN_MAX 4096
 #define ALL_FUNCTIONS 18
 
-static int motet, failures;
+static int motet, plain_buffers, failures;   /* From 3.2 on, corosync's zcb buffers are ordinary memory, sent the ordinary way. */
 static unsigned node;
 
 static void check(int good, const char *name, const char *format, ...)
@@ -321,7 +321,8 @@ static void bad_handles(void)
 			cpg_finalize(h), cpg_fd_get(h, &fd), cpg_context_get(h, &pointer), cpg_context_set(h, NULL),
 			cpg_dispatch(h, CS_DISPATCH_ALL), cpg_dispatch(h, CS_DISPATCH_ONE), cpg_join(h, &group), cpg_leave(h, &group),
 			cpg_mcast_joined(h, CPG_TYPE_AGREED, &iov, 1), cpg_membership_get(h, &group, members, &fd), cpg_local_get(h, &id),
-			cpg_max_atomic_msgsize_get(h, &size), cpg_flow_control_state_get(h, &flow), cpg_zcb_alloc(h, 10, &pointer),
+			cpg_max_atomic_msgsize_get(h, &size), cpg_flow_control_state_get(h, &flow),
+			plain_buffers ? CS_ERR_BAD_HANDLE : cpg_zcb_alloc(h, 10, &pointer),
 			cpg_iteration_initialize(h, CPG_ITERATION_ALL, NULL, &it), cpg_iteration_next(h, &entry), cpg_iteration_finalize(h),
 			motet ? cpg_zcb_free(h, &group) : CS_ERR_BAD_HANDLE };   /* Debian's looks at the buffer first */
 		int wrong = -1;
@@ -472,7 +473,7 @@ static void zero_copy(void)
 	if (!small || !large) return;
 	memset(small, 'a', 1000);
 	memset(large, 'l', 4 << 20);
-	returns("zcb_mcast_joined without a join", RETRY(cpg_zcb_mcast_joined(h, CPG_TYPE_AGREED, small, 10)), CS_ERR_NOT_EXIST);
+	if (!plain_buffers) returns("zcb_mcast_joined without a join", RETRY(cpg_zcb_mcast_joined(h, CPG_TYPE_AGREED, small, 10)), CS_ERR_NOT_EXIST);
 	struct cpg_name group = text_name("zcb");
 	size_t from = seen_count;
 	RETRY(cpg_join(h, &group));
@@ -487,7 +488,10 @@ static void zero_copy(void)
 	check(RETRY(cpg_zcb_mcast_joined(h, CPG_TYPE_AGREED, small, 500)) == CS_OK && comes_back(h, from, small, 500), "the buffer can be sent again, in part", "%zu", last(DELIVER, h)->length);
 	from = seen_count;
 	check(RETRY(cpg_zcb_mcast_joined(h, CPG_TYPE_AGREED, large, 1000000)) == CS_OK && comes_back(h, from, large, 1000000), "a million bytes at once", "%zu", last(DELIVER, h)->length);
-	returns("more than 1 MiB", RETRY(cpg_zcb_mcast_joined(h, CPG_TYPE_AGREED, large, (1 << 20) + 1)), CS_ERR_TOO_BIG);
+	from = seen_count;
+	const cs_error_t beyond = RETRY(cpg_zcb_mcast_joined(h, CPG_TYPE_AGREED, large, 4 << 20));
+	returns("more than 1 MiB", beyond, motet || plain_buffers ? CS_OK : CS_ERR_TOO_BIG);
+	if (beyond == CS_OK) check(comes_back(h, from, large, 4 << 20), "and it arrives whole", "%zu", last(DELIVER, h)->length);
 	returns("zcb_free", RETRY(cpg_zcb_free(h, small)), CS_OK);
 	if (motet) {
 		returns("zcb_free again", cpg_zcb_free(h, small), CS_ERR_INVALID_PARAM);
@@ -798,8 +802,9 @@ static void state_from_a_callback(void)
 int main(int argc, char **argv)
 {
 	motet = argc == 3 && !strcmp(argv[1], "--engine") && !strcmp(argv[2], "motet");
-	if (argc != 3 || (!motet && strcmp(argv[2], "corosync") != 0)) {
-		fprintf(stderr, "usage: cpg_api --engine motet|corosync\n");
+	plain_buffers = argc == 3 && !strcmp(argv[2], "corosync-3.2");
+	if (argc != 3 || (!motet && !plain_buffers && strcmp(argv[2], "corosync") != 0)) {
+		fprintf(stderr, "usage: cpg_api --engine motet|corosync|corosync-3.2\n");
 		return 2;
 	}
 	signal(SIGALRM, on_alarm);

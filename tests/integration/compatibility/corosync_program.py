@@ -10,6 +10,7 @@ import tempfile
 
 sys.path[0] += "/.."
 from harness import Checks, Cluster, binary, wait_for
+from harness.build import corosync_must_encrypt
 
 GOOD = """totem {
   version: 2
@@ -81,7 +82,7 @@ def main() -> None:
                 found.returncode == status and not found.stdout and (status == 0 or path in found.stderr),
                 found,
             )
-            if theirs:
+            if theirs and not (status == 0 and corosync_must_encrypt()):
                 checks.that(f"-t with {name}: as Debian's corosync", run(theirs, "-t", "-c", path).returncode == status, "")
     with Cluster(1, start=False) as area:
         node = area.nodes[0]

@@ -5,7 +5,10 @@ import sys
 
 sys.path[0] += "/.."
 from harness import Checks, Cluster
+from harness.build import corosync_must_encrypt, skip
 
+if corosync_must_encrypt():
+    skip("this corosync has only knet, whose pings would be as slow as the token")
 checks = Checks()
 with Cluster("mmc", transport="udpu", token=120000, start=False) as cluster:
     cluster.node(1).start()

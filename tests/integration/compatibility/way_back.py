@@ -19,6 +19,7 @@ from pathlib import Path
 
 sys.path[0] += "/.."
 from harness import LIBRARIES, Checks, binary, need_corosync, need_knet, need_namespaces, schema, verdict
+from harness.build import corosync_must_encrypt
 
 Keys = dict[str, object]
 
@@ -132,16 +133,17 @@ def setup(keys: Keys, file: Path) -> None:
     for folder in (HOME, THEIRS, Path("/var/lib/corosync"), Path("/dev/shm")):
         for entry in folder.iterdir():
             shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
-    for prefix, folder in (("@ours/", HOME / "uidgid.d"), ("@theirs/", THEIRS / "uidgid.d")):
-        folder.mkdir()
-        for name in (name for name in keys if name.startswith(prefix)):
-            (folder / name.removeprefix(prefix)).write_text(str(keys[name]))
     (HOME / "authkey").write_bytes(os.urandom(256))
     (HOME / "authkey").chmod(0o400)
     text = schema.file_text({name: value for name, value in keys.items() if value is not None and name[0] != "@"})
     CONF.write_text(f"{keys.get('@begin', '')}{text}{keys.get('@end', '')}")
     if file == YAML:
         YAML.write_text(motetctl("config", "convert", CONF).stdout + str(keys.get("@yaml", "")))
+    # Only now, as the conversion would have taken them into the YAML.
+    for prefix, folder in (("@ours/", HOME / "uidgid.d"), ("@theirs/", THEIRS / "uidgid.d")):
+        folder.mkdir()
+        for name in (name for name in keys if name.startswith(prefix)):
+            (folder / name.removeprefix(prefix)).write_text(str(keys[name]))
 
 
 def run_corosync() -> tuple[str, str]:
@@ -201,7 +203,8 @@ def main() -> None:
             fault = fault_with(SHAPES["knet"] | change, file, named)
             checks.that(f"{file.name} with {str(change)[:200]}", not fault, fault)
     keys = {name: key for name, key in schema.keys().items() if re.search(options.keys, name) and not LEFT_OUT.fullmatch(name)}
-    every = [(shape, name, value) for shape in SHAPES for name, key in keys.items() for value in values_of(key)]
+    shapes = ["knet"] if corosync_must_encrypt() else SHAPES
+    every = [(shape, name, value) for shape in shapes for name, key in keys.items() for value in values_of(key)]
     every = [case for case in every if case[0] == "knet" or case[1].startswith(("totem.", "nodelist."))]
     for shape, name, value in dice.sample(every, min(options.cases, len(every))):
         file = dice.choice((CONF, YAML))

@@ -6,6 +6,7 @@ import sys
 
 sys.path[0] += "/.."
 from harness import Checks, Cluster, schema
+from harness.build import corosync_release, need_corosync
 
 # Corosync does not know these, so it shows them as text; or a file with them starts only one of the two engines.
 OWN = ("allow_unencrypted", "services.", "workers.", "sam.", "ipc.", "metrics.", "totem.rdma_", "totem.transport_next", "quorum.witness.")
@@ -20,7 +21,9 @@ def settings():
         if re.match(r"a number|\d", key["value"]) and not name.startswith(OWN + NEWER_THAN_3_1_7 + REFUSED) and name not in found:
             found[name] = key["default"] or (schema.another_value(key) if key["value"].startswith("a number") else key["value"])
     del found["totem.interface.0.linknumber"]
-    found["totem.rrp_token_expired_timeout"] = found.pop("totem.rrp_x")
+    ignored = found.pop("totem.rrp_x")
+    if corosync_release() < (3, 2):  # which no longer knows the key
+        found["totem.rrp_token_expired_timeout"] = ignored
     found |= {"totem.nodeid": 1, "totem.netmtu": 1500, "totem.interface.0.mcastport": 5405, "quorum.expected_votes": 1}
     return found | {"nodelist.node.0.nodeid": 1, "nodelist.node.0.ring0_addr": "10.77.0.1", "totem.consensus": 4000}
 
@@ -36,6 +39,7 @@ def types(kind, wanted):
     return {name: shown.get(name, (None,))[0] for name in wanted}
 
 
+need_corosync()
 checks = Checks()
 wanted = settings()
 theirs, ours = types("c", wanted), types("m", wanted)

@@ -10,7 +10,7 @@ import tempfile
 
 sys.path[0] += "/.."
 from harness import LIBRARIES, Checks, Cluster, binary, has_corosync, need_namespaces
-from harness.build import corosync_libraries
+from harness.build import corosync_libraries, corosync_release
 from harness.conformance import linked_with_the_distribution, take_over
 
 
@@ -59,8 +59,9 @@ def main():
             print("skip - corosync: not installed, or no root for its namespace")
         else:
             need_namespaces()
+            engine = "corosync-3.2" if corosync_release() >= (3, 2) else "corosync"
             with Cluster("c", transport="udpu") as cluster:
-                take_over(checks, "corosync", cluster.run(1, foreign or binary("cpg_api"), "--engine", "corosync", timeout=120))
+                take_over(checks, "corosync", cluster.run(1, foreign or binary("cpg_api"), "--engine", engine, timeout=120))
     checks.end()
 
 

@@ -60,9 +60,11 @@ def table(checks, files):
     nodes = "".join(f"node {{\nnodeid: {n}\nname: host{n}\nring0_addr: host{n}\n}}\n" for n in (1, 2))
     orders = ["files dns"] + ["files dns myhostname", "files myhostname dns"] * bool(glob.glob("/usr/lib/*/libnss_myhostname.so.2"))
     choices = ((), (4,), (6,), (4, 6))
+    key = files.write("key", "k" * 256)
+    os.chmod(key, 0o400)
     compared = 0
     for version in ("", "ipv4", "ipv6", "ipv4-6", "ipv6-4"):
-        totem = "version: 2\ncluster_name: t\n" + (f"ip_version: {version}\n" if version else "")
+        totem = f"version: 2\ncluster_name: t\nsecauth: on\nkeyfile: {key}\n" + (f"ip_version: {version}\n" if version else "")
         logging = "logging {\ndebug: on\nto_stderr: yes\nto_syslog: no\n}\n"
         file = files.write("corosync.conf", f"totem {{\n{totem}}}\nnodelist {{\n{nodes}}}\n{logging}")
         different = []

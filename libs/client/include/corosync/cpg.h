@@ -361,11 +361,11 @@ cs_error_t cpg_zcb_free(cpg_handle_t handle, void *buffer);
  * when the call returns.
  *
  * @param msg      as cpg_zcb_alloc() returned it, on the same handle
- * @param msg_len  at most the buffer's size and 1 MiB
+ * @param msg_len  at most the buffer's size and 16 MiB
  *
  * @retval CS_OK                 accepted for ordering
  * @retval CS_ERR_NOT_EXIST      the handle has not joined a group
- * @retval CS_ERR_TOO_BIG        longer than 1 MiB
+ * @retval CS_ERR_TOO_BIG        longer than 16 MiB
  * @retval CS_ERR_TRY_AGAIN      queue full or membership changing
  * @retval CS_ERR_INVALID_PARAM  not a buffer of this handle, or longer than it
  */

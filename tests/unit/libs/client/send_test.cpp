@@ -265,7 +265,7 @@ TEST_F(Send, ZeroCopySizes) {
     EXPECT_EQ(cpg_zcb_alloc(handle, 4u << 20, &large), CS_OK);
     EXPECT_EQ(cpg_zcb_alloc(handle, SIZE_MAX, &huge), CS_ERR_NO_MEMORY);
     EXPECT_EQ(cpg_zcb_alloc(handle, SIZE_MAX / 2, &huge), CS_ERR_NO_MEMORY);
-    EXPECT_EQ(cpg_zcb_mcast_joined(handle, CPG_TYPE_AGREED, large, wire::kZeroCopyMax + 1), CS_ERR_TOO_BIG);
+    EXPECT_EQ(cpg_zcb_mcast_joined(handle, CPG_TYPE_AGREED, large, wire::kMessageMax + 1), CS_ERR_TOO_BIG);
     EXPECT_EQ(cpg_zcb_mcast_joined(handle, CPG_TYPE_AGREED, large, wire::kAtomicMax), CS_OK);
     EXPECT_EQ(daemon->count(wire::Request::multicast_sync), 1u);
     // The last kilobyte does not fit into one record beside its headers.
