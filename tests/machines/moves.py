@@ -103,7 +103,7 @@ def unused_key_of_corosync(checks: Checks, packages: Path, _last: Path) -> None:
     checks.that("apt installs, restarts nothing, and names it", LINE in said and succeeds(NODE, f"test -e /proc/{pid}/exe"), said)
     run(NODE, f"cd /etc/corosync; mv corosync.conf site.conf; mkdir -p {DROP_INS}; cat >{DROP_INS}/site.conf", text=DROP_IN)
     said = install(NODE, packages, "--reinstall")
-    checks.that("so does an update, with -c in a drop-in", "site.conf names no" in said and succeeds(NODE, f"test -e /proc/{pid}/exe"), said)
+    checks.that("so does an update, -c in a drop-in", "site.conf names no" in said and succeeds(NODE, f"test -e /proc/{pid}/exe"), said)
     run(NODE, f"cd /etc/corosync; mv site.conf corosync.conf; rm {DROP_INS}/site.conf; systemctl daemon-reload")
     settles(checks, lambda: None)
     checks.that("and Corosync has ended", not succeeds(NODE, f"test -e /proc/{pid}/exe"))
