@@ -7,7 +7,7 @@ start_command() {
         {
             of_unit Environment | xargs -n 1 || true
             # shellcheck disable=SC2046
-            cat /etc/sysconfig/corosync /etc/default/corosync /etc/default/motet $(of_unit EnvironmentFiles | cut -d' ' -f1) </dev/null
+            grep -ah '' /etc/sysconfig/corosync /etc/default/corosync /etc/default/motet $(of_unit EnvironmentFiles | cut -d' ' -f1)
         } 2>/dev/null | sed -En ":more; /\\\\$/ { N; s/\\\\\\n//; b more }; s/^\\s*$name\\s*=//p" | tail -n 1
     done
 }
@@ -54,7 +54,7 @@ after_clear_text=/run/motet-after-clear-text
 look_at_corosync() {
     version=$(dpkg-query -W -f '${Version}' corosync 2>/dev/null) || return 0
     case $version in '' | *+motet) return 0 ;; esac
-    if [ -e /usr/sbin/corosync ]; then
+    if [ -e /usr/sbin/corosync ] && [ ! -L /usr/sbin/corosync ]; then # The link is ours.
         grep -q enforce_encryption /usr/sbin/corosync || touch $after_clear_text
     elif dpkg --compare-versions "$version" lt 3.2~; then
         touch $after_clear_text

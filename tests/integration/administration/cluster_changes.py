@@ -246,10 +246,10 @@ def tolerated(site: Site) -> None:
     """As other tools leave a cluster: two_node beside three nodes, and a long key."""
     site.wipe()
     nodes = "".join(f"node {{\nnodeid: {n}\nring0_addr: 10.9.0.{n}\n}}\n" for n in (1, 2, 3))
+    totem = f"totem {{\nversion: 2\ntransport: udps\nkeyfile: {site.key_of_each()}\n}}\n"
     for n in (1, 2, 3):
         site.key(n).write_text("k" * 5000)
         site.key(n).chmod(0o400)
-        totem = f"totem {{\nversion: 2\ntransport: udps\nkeyfile: {site.key_of_each()}\n}}\n"
         site.file(n).write_text(f"{totem}nodelist {{\n{nodes}}}\nquorum {{\nprovider: corosync_votequorum\ntwo_node: 1\n}}\n")
         site.on(n)
     site.wait_ring(1, 3)

@@ -8,6 +8,7 @@ import os
 import shlex
 import shutil
 import subprocess
+import tempfile
 from pathlib import Path
 from typing import Any
 
@@ -111,10 +112,10 @@ class Site:
 
     def key_of_each(self) -> Path:
         """One path at which, until it is wiped, each machine has its own key."""
-        (self.dir / "etc").mkdir(exist_ok=True)
+        shared = Path(tempfile.mkdtemp(dir=self.dir))
         for n in range(1, self.count + 1):
-            self.cluster.must(n, "mount", "--bind", self.key(n).parent, self.dir / "etc")
-        return self.dir / "etc" / "authkey"
+            self.cluster.must(n, "mount", "--bind", self.key(n).parent, shared)
+        return shared / "authkey"
 
     def edit(self, n: int, old: str, new: str) -> None:
         text = self.file(n).read_text()
