@@ -59,7 +59,7 @@ def under_fire(checks: Checks) -> None:
         hung = one.events(process="admin", kind="hung")
         checks.that("and names it", named["restarts"] == kills + 1 and named["last_exit"] and hung, named)
         shown = [event["subject"] for event in one.events(kind="audit")]
-        checks.that("motetctl shows each entry once", shown == [f"{key} = 1" for key in [*keys, keys[0] + "y"]], shown[-5:])
+        checks.that("motetctl shows each entry once", shown == [*keys, keys[0] + "y"], shown[-5:])
         for member in members:
             member.finish()
         check_traffic(checks, "meanwhile", members)
@@ -69,9 +69,9 @@ def under_fire(checks: Checks) -> None:
         freeze(admin(one)["pid"])
         one.stop()
         for place, text in (("standard error", one.log()), ("audit.log", read(f"{one.state_dir}/audit.log"))):
-            found = re.findall(r'asks for \S+ \\?"(quorum\.device\.net\.x\d+) ', text)
+            found = re.findall(r'asks for \S+ \\?"(quorum\.device\.net\.x\d+)\\?"', text)
             checks.that(f"{place} has each entry once, in order", found == keys, collections.Counter(found).most_common(3))
-        found = re.findall(r'"(quorum\.device\.net\.x\d+) ', read(area.file("shared.log")))
+        found = re.findall(r'"(quorum\.device\.net\.x\d+)\\?"', read(area.file("shared.log")))
         checks.that("so has a log file to which another node writes too", found == keys, collections.Counter(found).most_common(3))
         events = [json.loads(line) for line in read(f"{one.state_dir}/events.log").splitlines()]
         exits = [event for event in events if event["process"] == "admin" and event["kind"] == "exit"]
