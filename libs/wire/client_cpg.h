@@ -11,7 +11,7 @@ namespace motet::wire::cpg_client {
 inline constexpr std::uint32_t kNameMax = 128;                 // bytes of a group name
 inline constexpr std::uint32_t kAtomicMax = 1048576 - 1024;    // one multicast; longer ones are sent in parts
 inline constexpr std::uint32_t kMessageMax = 16u << 20;        // longest message in parts
-inline constexpr std::uint32_t kZeroCopyMax = 1048576;         // zcb sends, as in Corosync
+inline constexpr std::uint32_t kZeroCopyMax = 1048576;         // one multicast_sync; longer zcb sends go in parts
 
 // The groups of `motetctl lock`; the lock's name follows each.
 inline constexpr std::string_view kLockQueues = "motet-locks/queue/", kLockHolders = "motet-locks/held/";
