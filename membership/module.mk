@@ -13,6 +13,7 @@ if HAVE_KNET
 noinst_LTLIBRARIES += membership/transport/knet/libmotetknet.la
 membership_transport_knet_libmotetknet_la_SOURCES = membership/transport/knet/handle.cpp membership/transport/knet/handle.h \
 	membership/transport/knet/knet.cpp membership/transport/knet/knet.h membership/transport/knet/notes.cpp membership/transport/knet/notes.h \
+	membership/transport/knet/compression.cpp membership/transport/knet/compression.h \
 	membership/transport/knet/note_reader.cpp membership/transport/knet/note_reader.h \
 	membership/transport/knet/link_setter.cpp membership/transport/knet/link_setter.h membership/transport/knet/send_progress.h
 membership_transport_knet_libmotetknet_la_LIBADD = membership/transport/knet/core/libknetcore.la

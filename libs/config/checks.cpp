@@ -184,9 +184,6 @@ void Checks::encryption() {
     else if (!settings_.encrypted && settings_.allow_unencrypted)
         warn(has("totem.crypto_cipher") ? "totem.crypto_cipher" : "totem.transport", "knet runs %s; keep its ports away from untrusted hosts",
              crypto.on() ? "authenticated but UNENCRYPTED" : "UNENCRYPTED and unauthenticated");
-    if (settings_.knet.compression_model == "zstd")
-        warn("totem.knet_compression_model", "zstd must be the same on all nodes: with libknet 1.25, among others, a zstd packet "
-             "crashes a node that does not use zstd; prefer lz4");
     key_and_pings();
     constexpr std::int64_t kRefusedBelow = 200;   // ms, by libknet from 1.27 on
     for (std::size_t i = 0; i < kLinksMax; ++i) {

@@ -26,6 +26,7 @@ extern "C" {
 #include "libs/base/log.h"
 #include "libs/wire/header.h"
 #include "membership/transport/common/guard.h"
+#include "membership/transport/knet/compression.h"
 #include "membership/transport/knet/core/links.h"
 #include "membership/transport/knet/send_progress.h"
 
@@ -98,15 +99,6 @@ Result<int> add_data_socket(knet_handle* handle) {
 
 void ignore_socket_events(void*, int, std::int8_t, std::uint8_t, int, int) {}
 
-Status set_compression(knet_handle* handle, const char* model, std::uint32_t threshold, std::int32_t level) {
-    knet_handle_compress_cfg c{};
-    copy_name(c.compress_model, sizeof c.compress_model, model);
-    c.compress_threshold = threshold;
-    c.compress_level = level;
-    if (knet_handle_compress(handle, &c) != 0) return failed("compression");
-    return Done{};
-}
-
 knet_handle_crypto_cfg crypto_config(const std::string& model, const std::string& cipher, const std::string& hash) {
     knet_handle_crypto_cfg c{};
     copy_name(c.crypto_model, sizeof c.crypto_model, model);
@@ -122,16 +114,6 @@ std::string plugin_folder() {
     if (dladdr(reinterpret_cast<const void*>(&knet_handle_new_ex), &library) == 0 || realpath(library.dli_fname, real) == nullptr) return "";
     const std::string path(real);
     return path.substr(0, path.rfind('/')) + "/kronosnet/";
-}
-
-// A peer may compress with any of them, and libknet loads a plug-in when the first such packet comes; files may be out of reach
-// then. Mapped here, they are found without a file. libknet itself must not be told: it would take them for initialised.
-void map_plugins() {
-    const std::string folder = plugin_folder();
-    if (folder.empty()) return;
-    for (const char* name : {"compress_zlib.so", "compress_lz4.so", "compress_lz4hc.so", "compress_lzo2.so", "compress_lzma.so", "compress_bzip2.so",
-                             "compress_zstd.so"})
-        (void)dlopen((folder + name).c_str(), RTLD_NOW | RTLD_LOCAL);     // not installed: a peer that uses it cannot be heard
 }
 
 bool has_crypto_plugin(const std::string& model) { return access((plugin_folder() + "crypto_" + model + ".so").c_str(), R_OK) == 0; }
@@ -209,12 +191,12 @@ Status Handle::open(const KnetConfig& config, const Key& key) {
         slot_ = 1;
         if (knet_handle_crypto_rx_clear_traffic(handle_, KNET_CRYPTO_RX_DISALLOW_CLEAR_TRAFFIC) != 0) return failed("refusing clear traffic");
     }
-    map_plugins();
+    reads_zstd_ = map_compression_plugins(plugin_folder());
     load_crypto_models(config.crypto);
-    if (config.compression_model != "none")
-        if (const Status set = set_compression(handle_, config.compression_model.c_str(), config.compression_threshold, config.compression_level); !set)
-            return error("totem.knet_compression_model: %s at level %d is refused by libknet: is its plug-in installed?", config.compression_model.c_str(),
-                         config.compression_level);
+    // A reload accepts any level, and the node must not fail to start for it afterwards.
+    if (const Status set = set_compression(handle_, config, reads_zstd_); !set)
+        MOTET_LOG(warning, "frames are sent without compression: %s", set.error().text.c_str());
+    reads_zstd_ |= config.compression_model == "zstd";
     if (knet_handle_setfwd(handle_, 1) != 0) return failed("forwarding");
     return Done{};
 }

@@ -61,6 +61,8 @@ public:
     bool has_taken(std::uint64_t frames, Duration patience = {});
     // A frame for one node, in the caller's thread. It leaves behind all that have been taken. libknet counts a failure for the link.
     void send_directly(ByteView frame);
+    // Whether a packet that is compressed with zstd may be let through to libknet.
+    bool reads_zstd() const { return reads_zstd_; }
     NoteReader& notes() { return notes_; }
     std::uint64_t malformed() const;        // frames that the routing filter refused
 
@@ -78,7 +80,7 @@ private:
     knet_handle* handle_ = nullptr;
     NoteReader notes_;
     LinkSetter setter_;
-    bool prefers_openssl_ = false;
+    bool prefers_openssl_ = false, reads_zstd_ = false;
     int data_ = -1, log_[2] = {-1, -1};
     struct Changes {
         int readable = -1;

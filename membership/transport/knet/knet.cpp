@@ -131,7 +131,7 @@ private:
         const Result<std::vector<GuardedLink>> links = guarded_links(config);
         if (!links) return links.error();
         guard_ = guard_sockets(*links, {.only_listed = config.block_unlisted, .check_clear = !config.crypto.on(),
-                                        .zstd = config.compression_model == "zstd", .buffer_bytes = kSocketBuffer, .dscp = config.dscp});
+                                        .zstd = handle_.reads_zstd(), .buffer_bytes = kSocketBuffer, .dscp = config.dscp});
         for (const int fd : guard_.sockets) hide_drops(fd);
         return Done{};
     }

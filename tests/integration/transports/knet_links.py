@@ -2,8 +2,8 @@
 # Runs first: it has the most steps.
 """Transport knet among Motet nodes: failover between links, what is said of a link that is down, wrong keys, and rubbish at line rate.
 
-knet_links.py [failover firewall keys versions rubbish rotation mixed_rotation compression hash_only]: which. By default the short form of
-some; MOTET_LONG=1: the long form of all, with 100 replacements of the key.
+knet_links.py [failover firewall keys versions rubbish rotation mixed_rotation compression zstd hash_only]: which. By default the short
+form of some; MOTET_LONG=1: the long form of all, with 100 replacements of the key.
 """
 import os
 import re
@@ -18,7 +18,7 @@ from harness.traffic import JOINED, LEFT, NODEDOWN, NODEUP, check_complete, chec
 
 
 LONG = os.environ.get("MOTET_LONG")
-SHORT = ("failover", "keys", "versions", "rubbish", "rotation", "mixed_rotation", "hash_only")
+SHORT = ("failover", "keys", "versions", "rubbish", "rotation", "mixed_rotation", "zstd", "hash_only")
 
 
 def down(cluster, node, peer, link):
@@ -219,18 +219,34 @@ def rubbish(checks):
             checks.that(f"rubbish, {crypto}: no line per packet in the log", len(cluster.log(1).splitlines()) < 100, cluster.log_tails(30))
 
 
-# Every compression that a peer may use can be read, whatever this node uses itself; but zstd only where both use it (libknet 1.25).
+# Every compression that a peer may use can be read, whatever this node uses itself.
 def compression(checks):
     if not has_corosync():
         print("skip - compression beside Corosync: corosync is not installed")
     kinds = "mc" if has_corosync() else "mm"
     for model in ("zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip2", "zstd"):
-        with Cluster(kinds, transport="knet", crypto="aes256/sha256", token=1000, compression=model,
-                     compression_from=1 if model == "zstd" else 2) as cluster:
+        with Cluster(kinds, transport="knet", crypto="aes256/sha256", token=1000, compression=model, compression_from=2) as cluster:
             checks.that(f"compression, {model}: one ring", cluster.wait_members(2, (1, 2)), cluster.log_tails())
             done = [m.finish() for m in load(cluster, "z", 2, rate=200)]
             check_order(checks, f"compression, {model}", done)
             check_complete(checks, f"compression, {model}", done)
+
+
+# A packet of zstd crashes a libknet that is set to another model. Node 1 has lz4, and node 2 has none.
+def zstd(checks):
+    if not has_corosync():
+        return print("skip - zstd beside Corosync: corosync is not installed")
+    for kinds, crypto in (("mmc", "aes256/sha256"), ("ccm", "none")):
+        with Cluster(kinds, transport="knet", crypto=crypto, token=1000, compression="zstd", compression_from=3, start=False) as cluster:
+            cluster.must(1, "sed", "-i", "s/^totem {/&\\n  knet_compression_model: lz4/", "/etc/corosync/corosync.conf")
+            for node in cluster.nodes:
+                node.start()
+            cluster.wait_members(3)
+            members = load(cluster, "z", 60, rate=200, linger=0.3)
+            wait_flowing(members)
+            check_complete(checks, f"zstd on the last node of {kinds}", [m.finish(stop=True) for m in members])
+            if kinds[0] == "m":
+                wait_for("packets of zstd", lambda: cluster.node(1).report("links")["knet"]["rx_compressed_packets"] > 0, 10)
 
 
 def put_key(cluster, node, content):
@@ -330,7 +346,7 @@ def hash_only(checks):
 def main():
     need_namespaces()
     parts = {"failover": failover, "firewall": firewall, "keys": keys, "versions": versions, "rubbish": rubbish, "rotation": rotation, "mixed_rotation": mixed_rotation,
-             "compression": compression, "hash_only": hash_only}
+             "compression": compression, "zstd": zstd, "hash_only": hash_only}
     checks = Checks()
     for name in sys.argv[1:] or (parts if LONG else SHORT):
         parts[name](checks)
