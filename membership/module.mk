@@ -29,6 +29,7 @@ membership_transport_sealed_libsealed_la_SOURCES = membership/transport/sealed/g
 noinst_LTLIBRARIES += membership/transport/udps/libmotetudps.la
 membership_transport_udps_libmotetudps_la_SOURCES = membership/transport/udps/core.cpp membership/transport/udps/core.h \
 	membership/transport/udps/core_links.cpp membership/transport/udps/core_renewal.cpp \
+	membership/transport/udps/choice.cpp membership/transport/udps/choice.h \
 	membership/transport/udps/dual_transport.cpp membership/transport/udps/dual_transport.h \
 	membership/transport/udps/network.h membership/transport/udps/reassembly.cpp membership/transport/udps/reassembly.h \
 	membership/transport/udps/path.cpp membership/transport/udps/path.h membership/transport/udps/sockets.cpp membership/transport/udps/sockets.h \

@@ -57,6 +57,14 @@ struct Membership {
         std::int64_t ms_ago = 0;
         MOTET_FIELDS(node, ms_ago)
     };
+    struct Beside {
+        std::string transport;
+        bool connected = false, used = false;
+        Text<kSentenceMax> cause;
+        std::int64_t changed_ms_ago = 0;
+        std::uint64_t mtu = 0, latency_ave = 0, loss_permille = 0;
+        MOTET_FIELDS(transport, connected, used, cause, changed_ms_ago, mtu, latency_ave, loss_permille)
+    };
     struct Link {
         NodeId node = 0;
         std::uint32_t link = 0;
@@ -64,15 +72,16 @@ struct Membership {
         bool enabled = false, connected = false, one_way = false, unauthenticated = false;
         Text<kSentenceMax> cause;
         std::optional<std::string> transport;
+        std::optional<Beside> beside;
         std::optional<Text<kSentenceMax>> knet_down;
         std::optional<bool> closed, unresolved;
         std::int64_t changed_ms_ago = 0;
         std::uint64_t mtu = 0, latency_ave = 0, latency_min = 0, latency_max = 0, latency_samples = 0, loss_permille = 0,
                       up_count = 0, down_count = 0, send_errors = 0;
         MoreCounters traffic;
-        MOTET_FIELDS(node, link, address, enabled, connected, one_way, unauthenticated, cause, transport, knet_down, closed,
-                     unresolved, changed_ms_ago, mtu, latency_ave, latency_min, latency_max, latency_samples, loss_permille,
-                     up_count, down_count, send_errors, traffic)
+        MOTET_FIELDS(node, link, address, enabled, connected, one_way, unauthenticated, cause, transport, beside, knet_down,
+                     closed, unresolved, changed_ms_ago, mtu, latency_ave, latency_min, latency_max, latency_samples,
+                     loss_permille, up_count, down_count, send_errors, traffic)
     };
     struct Rejected {
         std::uint64_t unauthenticated = 0, malformed = 0, duplicate = 0, unknown_sender = 0, unreachable_sender = 0,

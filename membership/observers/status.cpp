@@ -45,7 +45,17 @@ Page::Link shown(const transport::LinkState& l, const EarlyWarnings& warnings, I
     if (l.over != nullptr) out.transport = l.over;
     if (!l.fallback_down.empty()) out.knet_down = l.fallback_down;
     if (l.closed) out.closed = true;
-    out.changed_ms_ago = l.changed.ns == 0 ? 0 : std::max<std::int64_t>((now - l.changed).ms(), 0);
+    const auto ms_ago = [now](Instant then) { return then.ns == 0 ? 0 : std::max<std::int64_t>((now - then).ms(), 0); };
+    out.changed_ms_ago = ms_ago(l.changed);
+    if (l.beside)
+        out.beside = {.transport = l.beside->over,
+                      .connected = l.beside->connected,
+                      .used = l.beside->used,
+                      .cause = l.beside->cause,
+                      .changed_ms_ago = ms_ago(l.beside->changed),
+                      .mtu = l.beside->mtu,
+                      .latency_ave = l.beside->latency_us,
+                      .loss_permille = l.beside->loss_permille};
     out.mtu = l.mtu;
     out.latency_ave = l.latency_us;
     out.latency_min = l.latency_min_us;

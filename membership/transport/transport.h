@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -46,6 +47,15 @@ struct LinkState {
     unsigned link = 0;
     std::string address;                  // the peer's on this link
     const char* over = nullptr;           // the transport of which this tells, where a node speaks two
+    // The same link over the other transport, where a node speaks two.
+    struct Beside {
+        const char* over = nullptr;
+        bool connected = false, used = false;   // `used`: it gets copies of the frames
+        std::string cause;
+        Instant changed;
+        std::uint32_t mtu = 0, latency_us = 0, loss_permille = 0;
+    };
+    std::optional<Beside> beside;
     std::string fallback_down;            // udps carries, and knet has been down for a while: the cause
     bool enabled = false, connected = false;
     bool closed = false;                  // at this end, for all peers; `cause` says why

@@ -1,10 +1,21 @@
 #include "membership/transport/udps/dual_transport.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
+
+#include "libs/base/log.h"
 
 namespace motet::transport {
 namespace {
+
+using Over = Choice::Over;
+
+// Each transport lists the links to one peer together.
+std::span<const LinkState> links_to(NodeId peer, std::span<const LinkState> all) {
+    const auto first = std::ranges::find(all, peer, &LinkState::peer);
+    return {first, std::find_if(first, all.end(), [peer](const LinkState& link) { return link.peer != peer; })};
+}
 
 // 0 stands for no limit.
 std::size_t smaller(std::size_t one, std::size_t other) {
@@ -28,7 +39,7 @@ void add_packets(LinkState& sum, const LinkState& more) {
 DualTransport::DualTransport(std::unique_ptr<Transport> knet, std::unique_ptr<Transport> udps, Configs configs)
     : knet_(std::move(knet)), udps_(std::move(udps)), configs_(std::move(configs)) {
     collect_descriptors();
-    follow_udps();
+    look();
 }
 
 Status DualTransport::reconfigure(const Configs& wanted) {
@@ -41,7 +52,7 @@ Status DualTransport::reconfigure(const Configs& wanted) {
             (void)knet_->reconfigure(configs_);
     }
     collect_descriptors();
-    follow_udps();
+    look();
     return done;
 }
 
@@ -52,12 +63,17 @@ void DualTransport::collect_descriptors() {
 
 // --- frames
 
-bool DualTransport::hears(NodeId peer) const { return std::ranges::binary_search(heard_, peer); }
-
 // A listed node that udps does not hear may be one that speaks only knet.
 void DualTransport::multicast(ByteView frame) {
-    if (uses_knet()) knet_->multicast(frame);
-    if (!heard_.empty()) udps_->multicast(frame);
+    if (uses_knet_) knet_->multicast(frame);
+    if (uses_udps_) udps_->multicast(frame);
+}
+
+void DualTransport::unicast(NodeId to, ByteView frame) {
+    const auto peer = peers_.find(to);
+    if (peer == peers_.end()) return;
+    if (peer->second.over != Over::udps) knet_->unicast(to, frame);
+    if (peer->second.over != Over::knet) udps_->unicast(to, frame);
 }
 
 void DualTransport::flush() {
@@ -74,51 +90,79 @@ Received DualTransport::receive(const std::function<void(ByteView)>& handler) {
 std::size_t DualTransport::frame_max() const { return smaller(knet_->frame_max(), udps_->frame_max()); }
 
 std::size_t DualTransport::packet_max() const {
-    return smaller(uses_knet() ? knet_->packet_max() : 0, heard_.empty() ? 0 : udps_->packet_max());
+    return smaller(uses_knet_ ? knet_->packet_max() : 0, uses_udps_ ? udps_->packet_max() : 0);
 }
 
 std::size_t DualTransport::ip_packet_size() const {
-    return std::max(knet_->ip_packet_size(), heard_.empty() ? 0 : udps_->ip_packet_size());
+    return std::max(knet_->ip_packet_size(), uses_udps_ ? udps_->ip_packet_size() : 0);
 }
 
 // --- links
 
 void DualTransport::stalled() {
-    const auto only_knet = [this](const LinkState& link) { return link.carries && !hears(link.peer); };
-    if (std::ranges::any_of(knet_->links(), only_knet)) knet_->stalled();
+    const auto over_knet = [this](const LinkState& link) {
+        return link.carries && peers_.at(link.peer).over != Over::udps;
+    };
+    if (std::ranges::any_of(knet_->links(), over_knet)) knet_->stalled();
+    for (auto& [id, peer] : peers_) peer.choice.doubt(now_, {});
+    follow_choices();
 }
 
 void DualTransport::doubt(NodeId peer, Instant now, Instant session_since) {
-    if (!hears(peer)) knet_->doubt(peer, now, session_since);
+    const auto found = peers_.find(peer);
+    if (found == peers_.end()) return;
+    if (found->second.over != Over::udps) knet_->doubt(peer, now, session_since);
+    found->second.choice.doubt(now, session_since);
 }
 
+// Nobody knows on which hop the token was lost.
 void DualTransport::stands_still(Instant now) {
-    if (uses_knet()) knet_->stands_still(now);
+    if (uses_knet_) knet_->stands_still(now);
+    for (auto& [id, peer] : peers_) peer.choice.stands_still(now);
+    follow_choices();
 }
 
 bool DualTransport::take_rerouted() {
     const bool by_knet = knet_->take_rerouted(), by_udps = udps_->take_rerouted();
-    return std::exchange(rerouted_, false) || by_udps || (by_knet && uses_knet());
+    return std::exchange(rerouted_, false) || by_udps || (by_knet && uses_knet_);
 }
 
 void DualTransport::on_time(Instant now) {
     now_ = now;
     knet_->on_time(now);
     udps_->on_time(now);
-    follow_udps();
+    look();
 }
 
-void DualTransport::follow_udps() {
-    const std::vector<NodeId> before = std::exchange(heard_, {});
-    peers_ = 0;
-    NodeId last = 0;
-    for (const LinkState& link : udps_->links()) {  // ascending by peer
-        peers_ += std::exchange(last, link.peer) != link.peer ? 1 : 0;
-        if (link.connected && !hears(link.peer)) heard_.push_back(link.peer);
+void DualTransport::look() {
+    const std::span<const LinkState> all = knet_->links();
+    std::erase_if(peers_, [all](const auto& peer) { return links_to(peer.first, all).empty(); });
+    for (const auto knet : std::views::chunk_by(all, [](const auto& a, const auto& b) { return a.peer == b.peer; })) {
+        const NodeId id = knet.front().peer;
+        const std::span<const LinkState> udps = links_to(id, udps_->links());
+        Choice& choice = peers_[id].choice;
+        choice.on_look(knet, udps, now_);
+        for (const LinkState& link : udps)
+            if (link.connected && choice.wants_ping()) udps_->ping(id, link.link);
+        if (choice.take_complaint())
+            MOTET_LOG(warning,
+                      "udps loses packets to or from node %u, or is slower than knet, so knet carries the frames for that "
+                      "node. \"motetctl links\" shows both; see that the network treats their ports alike",
+                      id);
     }
-    // The token may have been lost on the way to a node that knet takes over.
-    rerouted_ |= !std::ranges::includes(heard_, before);
+    follow_choices();
     merge_links();
+}
+
+void DualTransport::follow_choices() {
+    uses_knet_ = uses_udps_ = false;
+    for (auto& [id, peer] : peers_) {
+        const Over before = std::exchange(peer.over, peer.choice.over());
+        // The token may have been lost on the way that it had until now.
+        rerouted_ |= peer.over != before && before != Over::both;
+        uses_knet_ |= peer.over != Over::udps;
+        uses_udps_ |= peer.over != Over::knet;
+    }
 }
 
 void DualTransport::merge_links() {
@@ -127,9 +171,24 @@ void DualTransport::merge_links() {
     links_.clear();
     for (const LinkState& knet : knet_->links()) {
         const auto udps = std::ranges::lower_bound(all, id(knet), {}, id);
-        const bool has_udps = udps != all.end() && id(*udps) == id(knet), over_udps = has_udps && udps->connected;
+        if (udps == all.end() || id(*udps) != id(knet)) {
+            links_.push_back(knet);
+            continue;
+        }
+        const Peer& peer = peers_.at(knet.peer);
+        const bool over_udps = udps->connected && (peer.over != Over::knet || !knet.connected);
+        const LinkState& other = over_udps ? knet : *udps;
         LinkState& shown = links_.emplace_back(over_udps ? *udps : knet);
-        if (has_udps) add_packets(shown, over_udps ? knet : *udps);
+        add_packets(shown, other);
+        const PingAccount& pings = over_udps ? peer.choice.knet_pings(knet.link) : peer.choice.udps_pings(knet.link);
+        shown.beside = {.over = over_udps ? "knet" : "udps",
+                        .connected = other.connected,
+                        .used = other.connected && peer.over == Over::both,
+                        .cause = other.cause,
+                        .changed = other.changed,
+                        .mtu = other.mtu,
+                        .latency_us = other.latency_us,
+                        .loss_permille = pings.permille()};
         if (over_udps && !knet.connected && now_ - std::max(knet.changed, udps->changed) >= kKnetLags)
             shown.fallback_down = knet.cause;
     }

@@ -1,12 +1,14 @@
-// knet with udps beside it. A node that is heard over udps gets its frames over that, and any other over knet. So knet is
-// the way to Corosync and to nodes without udps, and the fallback for all others. What comes twice Totem drops.
+// knet with udps beside it. Choice says for each peer which of them carries its frames, or that both do. knet is also the
+// way to Corosync and to nodes without udps. What comes twice Totem drops.
 #pragma once
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "membership/transport/configs.h"
 #include "membership/transport/transport.h"
+#include "membership/transport/udps/choice.h"
 
 namespace motet::transport {
 
@@ -20,7 +22,7 @@ public:
     Status reconfigure(const Configs& wanted) override;
 
     void multicast(ByteView frame) override;
-    void unicast(NodeId to, ByteView frame) override { (hears(to) ? udps_ : knet_)->unicast(to, frame); }
+    void unicast(NodeId to, ByteView frame) override;
     void flush() override;
     std::span<const int> descriptors() const override { return descriptors_; }
     Received receive(const std::function<void(ByteView)>& handler) override;
@@ -42,7 +44,7 @@ public:
 
     std::string describe() const override { return "knet and udps"; }
     const Counters& counters() const override;
-    // Each as udps has it if it is up there, and otherwise as knet has it; with the packets of both.
+    // Each as the transport that carries has it, with the other one beside it and the packets of both.
     std::span<const LinkState> links() const override { return links_; }
     Rejected rejected() const override;
     std::vector<HandleStatistic> handle_statistics() const override { return knet_->handle_statistics(); }
@@ -52,17 +54,21 @@ public:
     Status forget_old_key() override;
 
 private:
-    bool hears(NodeId peer) const;
-    bool uses_knet() const { return heard_.size() < peers_; }
+    struct Peer {
+        Choice choice;
+        Choice::Over over = Choice::Over::knet;  // as it was last followed
+    };
+
     void collect_descriptors();
-    void follow_udps();
+    void look();
+    void follow_choices();
     void merge_links();
 
     std::unique_ptr<Transport> knet_, udps_;
     Configs configs_;  // in force
     std::vector<int> descriptors_;
-    std::vector<NodeId> heard_;  // over udps, ascending
-    std::size_t peers_ = 0;      // that are listed
+    std::map<NodeId, Peer> peers_;                // that are listed
+    bool uses_knet_ = false, uses_udps_ = false;  // for some peer
     bool rerouted_ = false;
     Instant now_;  // of the last look
     std::vector<LinkState> links_;

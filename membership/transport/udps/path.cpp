@@ -1,6 +1,7 @@
 #include "membership/transport/udps/path.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace motet::transport::udps {
@@ -30,9 +31,7 @@ void PathMtu::lost(std::size_t size) {
     if (good_ >= bad_) good_ = bad_ > kUsual ? kUsual : kLeast;
 }
 
-Duration Path::doubt() const {
-    return std::max({kDoubt, settings_.quick * 2, microseconds(std::int64_t{latency_.average_us} * 8)});
-}
+Duration Path::doubt() const { return std::max({kDoubt, settings_.quick * 2, microseconds(std::int64_t{usual_us_} * 8)}); }
 
 bool Path::lossy() const {
     int lost = 0;
@@ -169,8 +168,10 @@ void Path::on_answer(std::uint32_t number, std::size_t size, Instant now) {
     failed_ = false;
     const auto us = static_cast<std::uint32_t>(std::clamp<std::int64_t>((now - sent.at).us(), 1, UINT32_MAX));
     latency_.samples = std::min(latency_.samples + 1, kSamplesMax);
-    latency_.average_us =
-        static_cast<std::uint32_t>((std::uint64_t{latency_.average_us} * (latency_.samples - 1) + us) / latency_.samples);
+    usual_us_ = static_cast<std::uint32_t>((std::uint64_t{usual_us_} * (latency_.samples - 1) + us) / latency_.samples);
+    last_us_[timed_++ % kAveraged] = us;
+    latency_.average_us = static_cast<std::uint32_t>(std::ranges::fold_left(last_us_, std::uint64_t{0}, std::plus()) /
+                                                     std::min<std::uint64_t>(timed_, kAveraged));
     latency_.least_us = latency_.samples == 1 ? us : std::min(latency_.least_us, us);
     latency_.most_us = std::max(latency_.most_us, us);
     if (size != 0) mtu_.arrived(size);

@@ -100,6 +100,7 @@ public:
     bool hopeful(Instant now) const { return up_ || (!resting_ && (now - changed_ < kHope || now < heard_until_)); }
     std::size_t datagram_max() const { return mtu_.size(); }
 
+    // The average is that of the last few answers, so that it shows a queue on the way within seconds.
     struct Latency {
         std::uint32_t average_us = 0, least_us = 0, most_us = 0, samples = 0;
     };
@@ -112,7 +113,7 @@ public:
     std::uint64_t answers() const { return answers_; }
 
 private:
-    static constexpr std::uint32_t kRemembered = 64, kJudged = 16;
+    static constexpr std::uint32_t kRemembered = 64, kJudged = 16, kAveraged = 8;
     struct Sent {
         std::uint32_t number = 0;  // 0: none, or answered
         bool small = false;        // of those that may be lost for their size alone, silence means nothing
@@ -144,6 +145,9 @@ private:
     Instant probe_at_{}, heard_after_{};
     unsigned probe_tries_ = 0;
     Latency latency_;
+    std::uint32_t usual_us_ = 0;                      // the average of all samples
+    std::array<std::uint32_t, kAveraged> last_us_{};  // by their count
+    std::uint64_t timed_ = 0;
     std::uint32_t ups_ = 0, downs_ = 0;
     std::uint64_t pings_ = 0, answers_ = 0;
 };

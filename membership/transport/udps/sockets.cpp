@@ -1,6 +1,7 @@
 #include "membership/transport/udps/sockets.h"
 
 #include <netinet/in.h>
+#include <netinet/ip.h>
 #include <netinet/udp.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -47,6 +48,8 @@ Result<int> open_socket(const Address& own, unsigned link, std::uint8_t dscp, bo
             set(s.get(), IPPROTO_IPV6, IPV6_TCLASS, dscp << 2);
         else
             set(s.get(), IPPROTO_IP, IP_TOS, dscp << 2);
+    } else {
+        set(s.get(), IPPROTO_IP, IP_TOS, IPTOS_LOWDELAY);  // as libknet marks its packets, and so only with IPv4
     }
     set(s.get(), SOL_SOCKET, SO_PRIORITY, kPriority);  // behind the mark, which sets it too
     set(s.get(), SOL_UDP, UDP_GRO, 1);                 // absent in old kernels: single datagrams then

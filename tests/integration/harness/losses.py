@@ -48,12 +48,13 @@ def lose(cluster: Cluster, losses: Iterable[Loss]) -> None:
     subprocess.run([*cluster.network.bridge_entry(), "nft", "-f", "-"], input=script, text=True, check=True, timeout=30)
 
 
-def close_ports(cluster: Cluster, closed: Iterable[tuple[int, int]], links: int = 1) -> None:
-    """From now on nothing reaches these nodes at these ports of link 0, nor at the following ones on the other links. What they send
-    passes. It is independent of lose()."""
+def close_ports(cluster: Cluster, closed: Iterable[tuple[int, int]], links: int = 1, percent: int = 100) -> None:
+    """From now on so many packets for these nodes are lost at these ports of link 0, and at the following ones on the other links. What
+    they send passes. It is independent of lose()."""
     lines = ["add table bridge ports", "flush table bridge ports", "add chain bridge ports closed { type filter hook forward priority 1; }"]
+    chance = f" numgen random mod 100 < {percent}" if percent < 100 else ""
     for node, port in closed:
-        lines += [f"add rule bridge ports closed oifname {_port(node, link)} udp dport {port + link} drop" for link in range(links)]
+        lines += [f"add rule bridge ports closed oifname {_port(node, link)} udp dport {port + link}{chance} drop" for link in range(links)]
     subprocess.run([*cluster.network.bridge_entry(), "nft", "-f", "-"], input="\n".join([*lines, ""]), text=True, check=True, timeout=30)
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""knet with udps beside it. Either transport carries the ring when the other's port is closed, and the reports tell which.
+"""knet with udps beside it. Either transport carries the ring when the other's port is closed or lossy, and the reports tell which.
 
 With --rounds N, four nodes with two links and a witness go through so many drawn pairs of faults instead, under load.
 """
@@ -29,6 +29,11 @@ def routes(node: Node) -> dict[int, str]:
 
 def wait_routes(node: Node, wanted: dict[int, str]) -> None:
     wait_for(f"node {node.number} to use {wanted}", lambda: routes(node) == wanted, 30, lambda: routes(node))
+
+
+def is_whole(node: Node) -> bool:
+    links = node.links().values()
+    return bool(links) and all(one["connected"] and one.get("beside", {"connected": True})["connected"] for one in links)
 
 
 def health(node: Node) -> str:
@@ -69,12 +74,33 @@ def closed_ports(checks: Checks) -> None:
         warning = "node 3 n3 is reached over udps only"
         wait_for("a warning", lambda: warning in one.ctl("status").stdout, 30, lambda: health(one))
         one.wait_log("link 0 to node 3 (10.77.0.3) over knet is down")
-        checks.that("motetctl links says why", "knet is DOWN: " in one.ctl("links").stdout, one.ctl("links").stdout)
+        checks.that("motetctl links says why", "node 3, link 0 over knet: " in one.ctl("links").stdout, one.ctl("links").stdout)
         wait_flowing(members)
         close_ports(cluster, [])
         wait_for("the warning to end", lambda: warning not in one.ctl("status").stdout, 30, lambda: health(one))
         checks.steady("nobody has left the ring either", not upsets(witnesses, began), upsets(witnesses, began))
         check_traffic(checks, "without the port of knet", [member.finish(stop=True) for member in members])
+
+
+def lossy_port(checks: Checks) -> None:
+    with Cluster("mmm", "both", token=TOKEN, token_coefficient=0, start=False) as cluster:
+        single_packets(cluster)
+        began = wait_together(witnesses := [Witness(cluster, node.start().number, ask=False) for node in cluster.nodes])
+        one = cluster.node(1)
+        wait_for("both transports", lambda: all(is_whole(node) for node in cluster.nodes), 30)
+        members = load(cluster, "lossy", 120)
+        checks.watch()
+        close_ports(cluster, [(3, UDPS_PORT)], percent=40)
+        one.wait_log("udps loses packets to or from node 3", 40)
+        wait_routes(one, {2: "udps", 3: "knet"})
+        wait_flowing(members)
+        rows = [line.split() for line in one.ctl("links").stdout.splitlines() if line.startswith("3 ")]
+        checks.that("motetctl links shows both", sorted(row[-2] for row in rows) == ["knet", "udps"], rows)
+        wait_for("the loss of udps to be shown", lambda: one.links()[3, 0]["beside"]["loss_permille"] > 100, 30, one.links)
+        checks.steady("a lossy udps costs no member", not upsets(witnesses, began), upsets(witnesses, began))
+        check_traffic(checks, "with a lossy port of udps", [member.finish(stop=True) for member in members])
+        sockets = cluster.must(1, "ss", "-Huan", "--tos").splitlines()
+        checks.that("both mark their packets alike", len(sockets) >= 2 and all("tos:0x10" in one for one in sockets), sockets)
 
 
 class Faults:
@@ -114,7 +140,7 @@ class Faults:
 
     def play(self, number: int) -> None:
         wait_together(self.witnesses)
-        wait_for("all links", lambda: all(self.is_whole(node) for node in self.cluster.nodes), 60)
+        wait_for("all links", lambda: all(is_whole(node) for node in self.cluster.nodes), 60)
         members, began = load(self.cluster, f"round{number}", 120), time.monotonic()
         self.checks.watch()
         name, losses = self.harmless(self.chance.randint(1, 4))
@@ -130,12 +156,6 @@ class Faults:
         for member in members:
             member.finish(stop=True)
 
-    @staticmethod
-    def is_whole(node: Node) -> bool:
-        """knet needs a moment more than udps, which the reports do not show."""
-        links = node.links().values()
-        return bool(links) and all(one["connected"] and one["transport"] == "udps" and "knet_down" not in one for one in links)
-
 
 def faults(checks: Checks, rounds: int) -> None:
     with Cluster("mmmm", "both", links=2, token=TOKEN, token_coefficient=0, start=False, lifetime=120 * rounds) as cluster:
@@ -143,7 +163,6 @@ def faults(checks: Checks, rounds: int) -> None:
         single_packets(cluster, 2)
         player = Faults(checks, cluster)
         for number in range(rounds):
-            time.sleep(T / 2)  # for knet's links, see is_whole()
             player.play(number)
 
 
@@ -154,7 +173,11 @@ def main() -> None:
     need_namespaces()
     if shutil.which("nft") is None:
         skip("nft is not installed")
-    faults(checks, rounds) if rounds else closed_ports(checks)
+    if rounds:
+        faults(checks, rounds)
+    else:
+        lossy_port(checks)
+        closed_ports(checks)
     checks.end()
 
 

@@ -78,12 +78,21 @@ std::string children_lines(const Json& supervisor) {
     return out;
 }
 
+// A link over each transport that it has, the one that carries first.
+std::vector<Json> ways_of(const Json& link) {
+    std::vector<Json> ways{link};
+    if (link.contains("beside")) ways.push_back(link.at("beside"));
+    return ways;
+}
+
 // Empty unless it runs beside knet.
 std::string reach_of_udps(const Json& membership) {
     std::set<std::int64_t> all, reached;
     for (const Json& link : list_of(membership, "links")) {
         if (link.contains("transport")) all.insert(number_of(link, "node"));
-        if (text_of(link, "transport") == "udps") reached.insert(number_of(link, "node"));
+        for (const Json& way : ways_of(link))
+            if (text_of(way, "transport") == "udps" && flag_of(way, "connected", false))
+                reached.insert(number_of(link, "node"));
     }
     return all.empty() ? "" : formatted("; udps reaches {} of {}", reached.size(), counted(std::ssize(all), "other node"));
 }
@@ -92,19 +101,22 @@ std::string reach_of_udps(const Json& membership) {
 std::string link_lines(const Json& links, bool rdma) {
     std::vector<Row> rows{{"NODE", "LINK", "ADDRESS", "STATE", "FOR", "LATENCY", "LOSS", "MTU"}};
     const bool both = std::ranges::any_of(links, [](const Json& link) { return link.contains("transport"); });
-    if (both) rows[0].emplace_back("OVER");
+    if (both) rows[0].insert(rows[0].end(), {"OVER", "USED"});
     std::string below;
     for (const Json& link : links) {
-        const bool up = flag_of(link, "connected", false);
-        const std::int64_t loss = number_of(link, "loss_permille"), errors = number_of(link, "send_errors");
-        rows.push_back(
-            {text_of(link, "node", "?"), text_of(link, "link", "?"), text_of(link, "address", "-"), up ? "up" : "DOWN",
-             duration(number_of(link, "changed_ms_ago")), up && !rdma ? text_of(link, "latency_ave", "0") + " us" : "-",
-             up && !rdma ? formatted("{}.{} %", loss / 10, loss % 10) : "-", up ? text_of(link, "mtu", "-") : "-"});
-        if (both) rows.back().push_back(up ? text_of(link, "transport", "-") : "-");
+        for (const Json& way : ways_of(link)) {
+            const bool up = flag_of(way, "connected", false);
+            const std::int64_t loss = number_of(way, "loss_permille");
+            Row& row = rows.emplace_back(Row{
+                text_of(link, "node", "?"), text_of(link, "link", "?"), text_of(link, "address", "-"), up ? "up" : "DOWN",
+                duration(number_of(way, "changed_ms_ago")), up && !rdma ? text_of(way, "latency_ave", "0") + " us" : "-",
+                up && !rdma ? formatted("{}.{} %", loss / 10, loss % 10) : "-", up ? text_of(way, "mtu", "-") : "-"});
+            if (both) row.insert(row.end(), {text_of(way, "transport", "-"), up && flag_of(way, "used", true) ? "yes" : "no"});
+            const std::string over = way.contains("transport") ? " over " + text_of(way, "transport") : "";
+            if (!up) below += hanging(formatted("node {}, link {}{}: ", row[0], row[1], over), text_of(way, "cause"));
+        }
         const std::string label = formatted("node {}, link {}: ", rows.back()[0], rows.back()[1]);
-        if (!up) below += hanging(label, text_of(link, "cause"));
-        if (link.contains("knet_down")) below += hanging(label, "knet is DOWN: " + text_of(link, "knet_down"));
+        const std::int64_t errors = number_of(link, "send_errors");
         if (errors > 0) below += hanging(label, counted(errors, "failed send"));
     }
     return table_of(rows, 2) + below;
