@@ -53,7 +53,7 @@ ReloadReport report_of_reload() {
     const Json supervisor = section(*status, "supervisor"), quorum = section(*status, "quorum");
     for (const Json& change : list_of(supervisor, "last_changes"))
         if (change.is_string()) out.changes += "  " + printable(change.get<std::string>()) + "\n";
-    if (out.changes.empty() && supervisor.contains("last_changes"))
+    if (out.changes.empty() && supervisor.contains("last_changes") && list_of(supervisor, "restart_needed_for").empty())
         out.warnings += "Warning: nothing has changed; in force are " + text_of(supervisor, "config") + (text_of(supervisor, "key_file").empty() ? "" : " and the key " + text_of(supervisor, "key_file")) + "\n";
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
         if (key.is_string()) out.warnings += "Warning: in force only after a restart: " + printable(key.get<std::string>()) + "\n";
