@@ -214,6 +214,8 @@ int reload() {
     const cs_error_t result = when_settled([&] { return corosync_cfg_reload_config(*cfg); });
     if (result != CS_OK) {
         std::fprintf(stderr, "Could not reload configuration. Error %s\n", cs_strerror(result));
+        if (result == CS_ERR_TRY_AGAIN)
+            std::fprintf(stderr, "the ring has not settled in %d tries, so nothing has changed; see motetctl status, and reload again when the ring works\n", kTries);
         if (Cmap map; (result == CS_ERR_INVALID_PARAM || result == CS_ERR_FAILED_OPERATION) && map.need() == kOk)
             std::fprintf(stderr, "%s\n", map.text("config.reload_error_message", "the log has the reason", motet::printable_lines).c_str());
         return static_cast<int>(result);

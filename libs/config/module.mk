@@ -8,5 +8,5 @@ libs_config_libconfig_la_SOURCES = libs/config/snapshot.cpp libs/config/snapshot
 	libs/config/address.cpp libs/config/address.h libs/config/programs.cpp libs/config/programs.h libs/config/host.cpp libs/config/host.h \
 	libs/config/services.cpp libs/config/services.h libs/config/roles.cpp libs/config/roles.h libs/config/address_fault.cpp libs/config/address_fault.h \
 	libs/config/link_table.cpp libs/config/link_table.h libs/config/listen.cpp libs/config/listen.h libs/config/live.cpp libs/config/live.h libs/config/voting.cpp libs/config/voting.h \
-	libs/config/key_access.cpp libs/config/key_access.h \
+	libs/config/key_access.cpp libs/config/key_access.h libs/config/meeting.cpp libs/config/meeting.h \
 	libs/config/report.h libs/config/secrets.cpp libs/config/secrets.h libs/config/verbosity.cpp libs/config/verbosity.h

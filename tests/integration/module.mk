@@ -90,6 +90,7 @@ cluster_scripts = \
 	tests/integration/reload/key_steps.py \
 	tests/integration/reload/reload_keys.py \
 	tests/integration/reload/reload_outcome.py \
+	tests/integration/reload/restart_keys.py \
 	tests/integration/rsm/rsm_beginnings.py \
 	tests/integration/rsm/rsm_directories.py \
 	tests/integration/rsm/rsm_linearizable.py \

@@ -6,6 +6,7 @@
 #include "libs/config/changes.h"
 #include "libs/config/default_file.h"
 #include "libs/config/link_table.h"
+#include "libs/config/meeting.h"
 #include "libs/feed/feed.h"
 #include "workers/confdb/fill.h"
 
@@ -155,6 +156,25 @@ void ControlPart::on_successor(const config::Snapshot& in_force, bool compare) {
     if (!compare || in_force.entries() != settings_.config.entries()) on_configuration(live_.with_pending(in_force));
 }
 
+// A link that keeps its port joins the restarted node to a peer only if it is up.
+std::string ControlPart::parting_keys(const config::Snapshot& merged) const {
+    std::string keys = config::keys_that_part_at_restart(settings_.config, merged);
+    links_ = nullptr;  // they are read anew
+    std::set<std::uint8_t> outages;
+    for (const config::NodeSettings& node : config::derive(settings_.config).nodes) {
+        unsigned up = 0, down = 0;
+        for (unsigned number = 0; number < node.addresses.size(); ++number)
+            if (const std::optional<cfg::LinkView> view = link(node.id, number)) (view->connected ? up : down) |= 1U << number;
+        if (up != 0 && down != 0) outages.insert(static_cast<std::uint8_t>(down));
+    }
+    for (const std::uint8_t down : outages) {
+        if (!keys.empty()) break;
+        keys = config::keys_that_part_at_restart(settings_.config, merged, down);
+        if (!keys.empty()) keys += " (while another link is down)";
+    }
+    return keys;
+}
+
 void ControlPart::on_prepared(const control::Prepared& answer, std::string_view text, const config::Snapshot* configuration) {
     cfg::Prepared prepared;
     prepared.good = answer.good != 0;
@@ -173,6 +193,7 @@ void ControlPart::on_prepared(const control::Prepared& answer, std::string_view 
         const config::LinkTable links = config::LinkTable::of(totem);
         prepared.loses_link = config::LinkTable::of(config::derive(settings_.config)).loses_link_in(links);
         prepared.links = links.encoded();
+        prepared.parting_keys = parting_keys(*configuration);
         if (const auto digest = configuration->get_or(config::kFileDigest, ""); digest != digest_in_force()) prepared.file = digest;
     }
     core_->on_prepared(answer.number, prepared, *this);

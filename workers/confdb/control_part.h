@@ -44,6 +44,7 @@ public:
     void on_successor(const config::Snapshot& in_force, bool compare);
 
 private:
+    std::string parting_keys(const config::Snapshot& merged) const;
     // cfg::Output
     void submit(ByteView message, Guarantee guarantee) override;
     void reply(ConnId conn, std::uint64_t request, std::span<const ByteView> pieces) override { shared_.host.reply(conn, request, pieces); }

@@ -154,9 +154,13 @@ def reloading(checks, ring):
     for i in (1, 2, 3):
         ring.write(f"node{i}.yaml", ring.text([1, 2, 3]).replace("cluster_name: loopback", "cluster_name: other"))
     p = tool(nodes[0], "corosync-cfgtool", "-R")
+    checks.that("and so is a new one on all nodes", p.returncode == 7 and "totem.cluster_name can change only at a restart" in p.stderr, p)
+    for i in (1, 2, 3):
+        ring.write(f"node{i}.yaml", ring.text([1, 2, 3]).replace("totem:\n", "totem:\n  ip_dscp: 46\n"))
+    p = tool(nodes[0], "corosync-cfgtool", "-R")
     p2 = nodes[0].ctl("status")
-    checks.that("what needs a restart is named and keeps its value", p.returncode == 0 and "totem.cluster_name" in p2.stdout and
-                "loopback" in nodes[0].run("/usr/sbin/corosync-cmapctl", "-g", "totem.cluster_name").stdout, (p, p2.stdout))
+    checks.that("what needs a restart is named and keeps its value", p.returncode == 0 and "totem.ip_dscp" in p2.stdout and
+                "= 46" not in nodes[0].run("/usr/sbin/corosync-cmapctl", "-g", "totem.ip_dscp").stdout, (p, p2.stdout))
     ring.rewrite([1, 2, 3])
     tool(nodes[0], "corosync-cfgtool", "-R")
 

@@ -392,7 +392,11 @@ Status Run::reload(const Step& step) {
             if (!now_[machine].seen.reached())
                 return Error{formatted("{}: {}", now_[machine].called(), now_[machine].seen.problem)};
             if (tries > 0) agents_.pause(kReloadPause, step.doing);
-            const bool untried = request_.allows(Risk::lose_quorum) && !links_carry_;
+            // The ring refuses a file with which a restarted node would be alone, unless it is told that all may stop.
+            const Seen& seen = now_[machine].seen;
+            const bool parts = seen.disk.settings && !meet(seen.in_force, *seen.disk.settings);
+            const bool untried =
+                (request_.allows(Risk::lose_quorum) && !links_carry_) || (parts && request_.allows(Risk::stop_members));
             const auto replies = ask(step_for({machine}, act::Reload{untried}, step.doing));
             why = replies
                       ? now_[machine].called() + " has reloaded, but its files are not in force; see motetctl status there"

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <set>
 
 #include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/config/address.h"
 #include "libs/config/changes.h"
+#include "libs/config/meeting.h"
 #include "libs/config/roles.h"
 #include "libs/config/totem_settings.h"
 
@@ -43,24 +43,6 @@ std::array<std::string, 3> parts_of_access(const std::string& key) {
 std::string link_key(std::size_t link) { return formatted("ring{}_addr", link); }
 
 bool is_bookkeeping(std::string_view key) { return key == "totem.config_version" || key == "totem.outdated_node"; }
-
-std::set<std::string> channels_of(const Settings& settings) {
-    const config::TotemSettings totem = config::derive(settings.snapshot());
-    std::set<std::string> out;
-    const auto add = [&](config::Transport transport, std::size_t link, unsigned port, const std::string& group = "") {
-        out.insert(formatted("{}, {}, {}, {}, {}", totem.cluster_name, name(transport), link, port, group));
-    };
-    for (std::size_t link = 0; !totem.nodes.empty() && link < totem.nodes[0].addresses.size(); ++link) {
-        if (totem.nodes[0].addresses[link].empty()) continue;
-        const unsigned port = totem.knet.links[link].port;
-        if (totem.transport == config::Transport::udp)
-            add(totem.transport, link, totem.link0.port, totem.link0.broadcast ? "" : totem.link0.group);
-        else
-            add(totem.transport, link, totem.transport == config::Transport::udpu ? totem.link0.port : port);
-        if (totem.next_udps) add(config::Transport::udps, link, port + kNextPortOffset);
-    }
-    return out;
-}
 
 }  // namespace
 
@@ -288,9 +270,7 @@ config::Edits edits_between(const config::Snapshot& from, const Settings& to) {
 }
 
 bool meet(const Settings& one, const Settings& other) {
-    if (one.get("quorum.provider") != other.get("quorum.provider")) return false;
-    const std::set<std::string> theirs = channels_of(other);
-    return std::ranges::any_of(channels_of(one), [&](const std::string& channel) { return theirs.contains(channel); });
+    return config::keys_that_part(one.snapshot(), other.snapshot()).empty();
 }
 
 Words needing_restart(const Settings& running, const Settings& file) {

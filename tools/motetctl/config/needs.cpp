@@ -8,6 +8,7 @@
 #include "libs/config/changes.h"
 #include "libs/config/default_file.h"
 #include "libs/config/key_file.h"
+#include "libs/config/meeting.h"
 #include "libs/config/roles.h"
 #include "libs/config/totem_settings.h"
 #include "tools/motetctl/config/reading.h"
@@ -45,6 +46,8 @@ Result<Need> compared(const config::Snapshot& running, config::Snapshot fresh, c
     reasons.reserve(merged.findings.size());
     for (const config::Finding& finding : merged.findings)
         reasons.push_back(formatted("{}: {}", finding.key, finding.text));
+    if (const std::string keys = config::keys_that_part_at_restart(running, merged.snapshot); !keys.empty())
+        reasons.push_back(formatted("{}: all nodes have to stop before the first one starts with this file", keys));
     if (!reasons.empty()) return restart_for(reasons);
     fresh.erase("totem.key");
     // No reload takes that item away while Pacemaker runs; Health says what does.

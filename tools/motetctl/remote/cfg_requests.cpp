@@ -46,6 +46,7 @@ Status reload_ring(const std::string& runtime_dir, bool untried) {
     setenv("MOTET_RUNTIME_DIR", runtime_dir.c_str(), 1);
     const cs_error_t result = reload(untried);
     if (result == CS_OK) return Done{};
+    if (result == CS_ERR_TRY_AGAIN) return Error{"the ring is being formed, so nothing has changed; see motetctl status"};
     cmap_handle_t map = 0;
     char* reason = nullptr;
     const bool told = (result == CS_ERR_INVALID_PARAM || result == CS_ERR_FAILED_OPERATION) &&

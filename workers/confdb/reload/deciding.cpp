@@ -73,8 +73,11 @@ void Reload::on_prepared(std::uint64_t ticket, const Prepared& prepared, Output&
         return out.operate(Operation::discard, ticket, {});
     Question& q = *question_;
     q.own = q.has_new_key() ? with_decided_key(prepared, q.own.key_check) : prepared;
+    // A node that is alone has nobody to lose, and may be getting the file that the others have.
+    if (members_.size() < 2) q.own.parting_keys.clear();
     if (!q.of_all) {
         if (!prepared.good) return refuse(prepared.text, out);
+        if (const std::string why = objection_to_restart(); !why.empty() && !skips_trial()) return refuse(why, out);
         // Corosync refuses this at run time, so the other nodes of a mixed ring do.
         if (!prepared.moved)
             return commit({prepared.rekeyed, prepared.loses_link ? "a node of the ring runs Corosync" : ""}, out);
@@ -82,6 +85,10 @@ void Reload::on_prepared(std::uint64_t ticket, const Prepared& prepared, Output&
             "the address of a node has changed, which Corosync nodes in this ring do not take at run time; restart the "
             "nodes one by one instead",
             out);
+    }
+    if (is_given_up(q) && !q.has_new_key()) {
+        q.own = {};
+        return vote(q.asker, q.number, Withdraws{}, 0, out);
     }
     const bool unattended = callers_.empty() && q.asker == self_ && !q.has_new_key();
     if (const std::string why = unattended ? retry_.objection(q.own, q.agreement->members()) : ""; !why.empty()) {
@@ -124,7 +131,7 @@ void Reload::interrupt(Output& out) {
     out.say(Say::notice, "reload: the ring has changed before all nodes had answered; the reload changes nothing");
     if (question_->has_new_key()) return keep_key(out);
     note_refusal("the ring has changed during the reload");
-    const bool ours = question_->asker == self_ || wants_outcome();
+    const bool ours = (question_->asker == self_ && !is_given_up(*question_)) || wants_outcome();
     discard(out);
     if (!ours) return;
     if (retry_.has_tries())

@@ -65,6 +65,32 @@ void Reload::on_disconnect(ConnId conn) {
 
 bool Reload::wants_question() const { return wanted_ || !std::ranges::all_of(callers_, &Caller::served); }
 
+// The repetitions that a node makes by itself have a limit of their own.
+bool Reload::awaits_delivery() const {
+    if (question_) return cancelled_ && !callers_.empty();
+    return (asked_ || wants_question()) && !(callers_.empty() && retry_.is_pending());
+}
+
+// A message cannot be taken back from the ring. This node votes against its own question when that comes after all, but
+// it cannot undo a vote, and Corosync's message needs none.
+void Reload::give_up_request(Output& out) {
+    const bool may_follow = question_ || !all_motet_;
+    const std::string why =
+        "the ring has not delivered the reload within " + std::to_string(kDeliveryMax.ms() / 1000) + " s" +
+        (may_follow
+             ? ", and it may still take effect when the ring works again; see motetctl status then"
+             : ", so it is called off and changes nothing; see motetctl status, and reload again when the ring works");
+    out.say(Say::error, "reload: " + why);
+    out.reload_begins();
+    out.reload_ends(Code::failed_operation, why);
+    serve_callers();
+    answer_callers(Code::failed_operation, out);
+    retry_.cancel();
+    asked_ = asked_ && question_;
+    given_up_ = number_;
+    delivery_due_ = kNever;
+}
+
 void Reload::ask_ring(Output& out) {
     wanted_ = false;
     // Corosync's message would make every node load its file, whatever the others have.
@@ -110,6 +136,7 @@ void Reload::close() {
 void Reload::begin_stage() {
     cancelled_ = false;
     clock_starts_ = true;
+    delivery_due_ = kNever;
 }
 
 // Safe: whoever counts the last answer knows that every member has it.
@@ -186,7 +213,14 @@ void Reload::on_corosync_reload(NodeId from, Output& out) {
     open(from, 0, false, out);
 }
 
+Instant Reload::deadline() const {
+    const bool delivery_clock_runs = delivery_due_ != kNever;
+    return clock_starts_ || awaits_delivery() != delivery_clock_runs ? Instant{} : std::min(due_, delivery_due_);
+}
+
 void Reload::on_time(Instant now, Output& out) {
+    delivery_due_ = awaits_delivery() ? std::min(delivery_due_, now + kDeliveryMax) : kNever;
+    if (now >= delivery_due_) give_up_request(out);
     if (std::exchange(clock_starts_, false)) due_ = now + (question_ ? question_->time_limit() : retry_.pause());
     if (now < due_) return;
     due_ = kNever;

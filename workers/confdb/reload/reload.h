@@ -20,6 +20,8 @@ public:
     static constexpr Duration kReadMax = seconds(70);  // for every node to read its file; its supervisor gives up first
     static constexpr Duration kStepMax = seconds(15);  // to carry it out, and for newcomers during a change of the key
     static constexpr Duration kHoldMax = milliseconds(500);  // for the sign that all members know of new links
+    // For the ring to deliver a request, or the end of a stage whose time is up. Callers are answered then.
+    static constexpr Duration kDeliveryMax = seconds(30);
 
     Reload(NodeId self, std::uint64_t incarnation) : self_(self), number_(incarnation << 32) {}
 
@@ -46,7 +48,7 @@ public:
     // The daemon is carrying a decision out.
     bool awaits_configuration() const;
 
-    Instant deadline() const { return clock_starts_ ? Instant{} : due_; }
+    Instant deadline() const;
     void on_time(Instant now, Output& out);
     const char* stage() const;  // one word for the status page
     // The last file whose links have failed their trial.
@@ -100,6 +102,10 @@ private:
     // Asking, and answering callers: reload.cpp.
     bool wants_question() const;
     bool wants_outcome() const { return !callers_.empty() || retry_.is_pending(); }
+    bool awaits_delivery() const;
+    void give_up_request(Output& out);
+    // It is this node's question, and those who wanted it have been told that it has failed.
+    bool is_given_up(const Question& q) const { return q.asker == self_ && q.number <= given_up_ && callers_.empty(); }
     void ask_ring(Output& out);
     void serve_callers();
     void answer_callers(Code code, Output& out);
@@ -124,6 +130,7 @@ private:
     // The trial of links: trying.cpp.
     bool skips_trial() const;
     std::string objection_to_links() const;
+    std::string objection_to_restart() const;
     void note_refusal(const std::string& why);
     void begin_trial(Output& out);
     void on_tried(NodeId from, const wire::cfg::ReloadMessage& message, Output& out);
@@ -157,14 +164,15 @@ private:
     Retry retry_;
     bool clock_starts_ = false;  // at the next look at it
     bool cancelled_ = false;     // we have asked for the end of the present stage
-    Instant due_ = kNever;
+    Instant due_ = kNever, delivery_due_ = kNever;
+    std::uint64_t given_up_ = 0;    // the number of the last question that was
     std::set<NodeId> asked_among_;  // the members at the time of the requests that are open
     std::optional<Check> check_;
     CutOff cut_off_;
     std::string untried_;
 
     MOTET_FIELDS(number_, tickets_, members_, all_motet_, complete_, asked_, wanted_, again_, question_, callers_, retry_,
-                 clock_starts_, cancelled_, due_, asked_among_, check_, cut_off_, untried_)
+                 clock_starts_, cancelled_, due_, delivery_due_, given_up_, asked_among_, check_, cut_off_, untried_)
     bool is_valid() const { return std::max(members_.size(), asked_among_.size()) <= kNodesMax; }
 };
 

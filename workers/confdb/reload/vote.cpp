@@ -11,7 +11,7 @@ constexpr std::string_view kBusy = "another reload is under way there; reload ag
 Vote vote_for(const Prepared& file, bool skips_trial) {
     using namespace wire::cfg;
     const auto trial =
-        static_cast<std::uint8_t>(kTriesLinks | (file.loses_link ? kLosesLink : 0) | (skips_trial ? kSkipsTrial : 0));
+        static_cast<std::uint8_t>(kTriesLinks | (file.needs_trial() ? kLosesLink : 0) | (skips_trial ? kSkipsTrial : 0));
     return vote_in(
         {.good = file.good, .rekeyed = file.rekeyed, .key_check = file.key_check, .trial = trial, .text = file.text});
 }

@@ -13,17 +13,20 @@ namespace motet::cfg {
 // What the daemon found in the file.
 struct Prepared {
     bool good = false;
-    bool rekeyed = false;         // key or encryption has changed
-    bool moved = false;           // a node of before has another address
-    std::uint32_t key_check = 0;  // the same on nodes with the same new key; 0: not known
-    std::uint8_t same_links = 0;  // as in a vote
-    std::string text;             // good: the settings that must be equal everywhere, else why not
-    std::vector<NodeId> nodes;    // of the new node list
-    bool loses_link = false;      // as in config::LinkTable
-    std::string links = {};       // that table, encoded
-    std::string file = {};        // its digest; empty: it is the file in force
+    bool rekeyed = false;           // key or encryption has changed
+    bool moved = false;             // a node of before has another address
+    std::uint32_t key_check = 0;    // the same on nodes with the same new key; 0: not known
+    std::uint8_t same_links = 0;    // as in a vote
+    std::string text;               // good: the settings that must be equal everywhere, else why not
+    std::vector<NodeId> nodes;      // of the new node list
+    bool loses_link = false;        // as in config::LinkTable
+    std::string links = {};         // that table, encoded
+    std::string file = {};          // its digest; empty: it is the file in force
+    std::string parting_keys = {};  // as in libs/config/meeting.h
 
-    MOTET_FIELDS(good, rekeyed, moved, key_check, same_links, text, nodes, loses_link, links, file)
+    MOTET_FIELDS(good, rekeyed, moved, key_check, same_links, text, nodes, loses_link, links, file, parting_keys)
+    // This node may lose the others by it, now or at its next restart.
+    bool needs_trial() const { return loses_link || !parting_keys.empty(); }
     bool is_valid() const { return nodes.size() <= kNodesMax; }
 };
 

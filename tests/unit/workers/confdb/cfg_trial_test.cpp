@@ -53,6 +53,30 @@ TEST_F(ReloadTrial, ANodeKeepsItsLinksUntilAllCanKnowTheDecisionButNotForLong) {
     EXPECT_EQ(count(Operation::commit), 3);
 }
 
+TEST_F(ReloadTrial, ANodeThatWouldBeAloneAfterItsRestartFailsItWhoeverAsks) {
+    ring_[3].found.parting_keys = "totem.transport";
+    ring_[1].request(1, Request::reload);
+    ring_.run();
+    EXPECT_EQ(count(Operation::commit), 0);
+    EXPECT_EQ(ring_[1].code(1), Code::invalid_param);
+    EXPECT_TRUE(ring_[2].core.reload().cut_off().why.starts_with("totem.transport can change only at a restart"));
+    ring_[1].request(1, Request::reload_untried);
+    ring_.run();
+    EXPECT_EQ(count(Operation::commit), 3);
+}
+
+TEST(ReloadForARestart, IsRefusedBesideCorosyncTooButNotOnANodeThatIsAlone) {
+    for (const NodeId nodes : {1, 2}) {
+        for (const bool all_motet : {false, true}) {
+            CfgRing ring(nodes, all_motet);
+            ring[1].found.parting_keys = "totem.transport";
+            ring[1].request(1, Request::reload);
+            ring.run();
+            EXPECT_EQ(ring[1].code(1), nodes == 1 ? Code::ok : Code::invalid_param);
+        }
+    }
+}
+
 TEST_F(ReloadTrial, EveryVoteSaysThatItsNodeTriesLinks) {
     EXPECT_EQ(cfg::message_of(cfg::vote_for(ring_[1].found, false)).trial, wire::cfg::kTriesLinks)
         << "without it a node of 0.8 leaves the trial out";

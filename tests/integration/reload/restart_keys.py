@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""A reload leaves no trap for a later restart. Keys that wait for one work in a ring with both values, or the reload is refused with steps
+that work. tests/unit/reader/restart_keys_test.cpp judges each of these keys."""
+
+import sys
+from pathlib import Path
+
+sys.path[0] += "/.."
+from harness import Checks, Cluster, check_traffic, has_knet, load, wait_flowing, wait_for
+
+QUORUM = "quorum:\n  provider: corosync_votequorum\n"
+OF_QUORUM = "  wait_for_all: 1\n  auto_tie_breaker: 1\n  allow_downscale: 1\n  expected_votes_tracking: 1\n"
+
+
+def with_totem(text: str, *lines: str) -> str:
+    return text.replace("totem:\n", "totem:\n" + "".join(f"  {line}\n" for line in lines))
+
+
+def works(checks: Checks, cluster: Cluster, name: str) -> None:
+    cluster.wait_members(cluster.n)
+    wait_for("quorum", lambda: all(node.report("quorum").get("quorate") for node in cluster.nodes), 30)
+    members = load(cluster, "keys", 60, rate=300, linger=0.3)
+    wait_flowing(members)
+    check_traffic(checks, name, [member.finish(stop=True) for member in members])
+
+
+def both_values(checks: Checks, cluster: Cluster, name: str, text: str, restarted: int) -> None:
+    cluster.write("motet.yaml", text)
+    done = cluster.node(1).run("corosync-cfgtool", "-R")
+    checks.that(f"{name}: the reload is accepted", done.returncode == 0 and "only after a restart" in done.stderr, done)
+    checks.that(f"{name}: and does not say that nothing has changed", "nothing has changed" not in done.stderr, done)
+    cluster.node(restarted).stop()
+    cluster.node(restarted).start()
+    works(checks, cluster, name)
+
+
+def refused(checks: Checks, cluster: Cluster, old: str, new: str) -> None:
+    one = cluster.node(1)
+    cluster.write("motet.yaml", new)
+    done = one.run("corosync-cfgtool", "-R")
+    told = "totem.transport can change only at a restart" in done.stderr and "stop all nodes" in done.stderr
+    checks.that("another transport is refused, with the steps", done.returncode == 7 and told, done)
+    wait_for("Health to warn of the file", lambda: "file-refused" in cluster.node(2).report("health")["health"]["trouble_names"], 10)
+    checks.that("config needs says that all have to stop", "all nodes have to stop" in one.ctl("config", "needs").stdout)
+    cluster.write("motet.yaml", old)
+    checks.that("the old file is taken", one.run("corosync-cfgtool", "-R").returncode == 0)
+    cluster.write("motet.yaml", new)
+    for node in cluster.nodes:
+        node.stop()
+    for node in cluster.nodes:
+        node.start()
+    works(checks, cluster, "after a stop of all")
+
+
+def main() -> None:
+    checks = Checks()
+    with Cluster(3, "udpu", extra=QUORUM) as cluster:
+        text = with_totem(Path(cluster.config).read_text(), "netmtu: 9000", "ip_dscp: 46") + OF_QUORUM
+        both_values(checks, cluster, "udpu", text, 3)
+        refused(checks, cluster, text, text.replace("transport: udpu", "transport: udps"))
+    if has_knet():
+        with Cluster(3, "knet", extra=QUORUM) as cluster:
+            text = Path(cluster.config).read_text()
+            both_values(checks, cluster, "zstd", with_totem(text, "knet_compression_model: zstd", "link_mode: active", "netmtu: 1500"), 3)
+            level = with_totem(text, "knet_compression_model: zlib", "knet_compression_level: 99")
+            both_values(checks, cluster, "a level that libknet refuses", level, 2)
+            cluster.node(2).wait_log("frames are sent without compression: libknet refuses zlib at level 99")
+    else:
+        print("skip - the cases over knet: built without libknet")
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()
