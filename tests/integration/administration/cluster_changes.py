@@ -144,6 +144,13 @@ def restarts(site: Site) -> None:
         does(site, 3, "cluster", word)
         rows = site.report(1, "cluster", "status")["nodes"]
         checks.that(f"all are {state}", [row["health"] for row in rows] == [state] * 3, rows)
+    for n in (1, 2, 3):
+        site.edit(n, 'cluster_name: "motet"', 'cluster_name: "other"')
+    refusal = site.run(1, "corosync-cfgtool", "-R")
+    checks.that("a reload to another name advises apply --restart", "run motetctl apply --restart" in refusal.stderr, refusal)
+    does(site, 1, "apply", "--restart", "--stop-members")
+    names = [site.report(n, "status")["membership"]["cluster"] for n in (1, 2, 3)]
+    checks.that("which works", names == ["other"] * 3 and site.ring(1) == [1, 2, 3], names)
 
 
 def two_syntaxes(site: Site) -> None:

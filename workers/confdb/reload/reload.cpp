@@ -67,7 +67,7 @@ bool Reload::wants_question() const { return wanted_ || !std::ranges::all_of(cal
 
 // The repetitions that a node makes by itself have a limit of their own.
 bool Reload::awaits_delivery() const {
-    if (question_) return cancelled_ && !callers_.empty();
+    if (question_) return (cancelled_ || question_->awaits_vote_sent_by(self_)) && !callers_.empty();
     return (asked_ || wants_question()) && !(callers_.empty() && retry_.is_pending());
 }
 

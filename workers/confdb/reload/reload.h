@@ -20,7 +20,8 @@ public:
     static constexpr Duration kReadMax = seconds(70);  // for every node to read its file; its supervisor gives up first
     static constexpr Duration kStepMax = seconds(15);  // to carry it out, and for newcomers during a change of the key
     static constexpr Duration kHoldMax = milliseconds(500);  // for the sign that all members know of new links
-    // For the ring to deliver a request, or the end of a stage whose time is up. Callers are answered then.
+    // For the ring to deliver this node's request or vote, or the end of a stage whose time is up. Callers are answered
+    // then.
     static constexpr Duration kDeliveryMax = seconds(30);
 
     Reload(NodeId self, std::uint64_t incarnation) : self_(self), number_(incarnation << 32) {}
@@ -81,6 +82,7 @@ private:
         Duration time_limit() const;  // of what it waits for
         bool is_trying() const { return agreement && agreement->passed(); }
         bool has_new_key() const { return rollout && rollout->state().new_key; }
+        bool awaits_vote_sent_by(NodeId self) const { return !rollout && own.good && agreement && agreement->awaits(self); }
         bool is_applied_here() const { return rollout && rollout->state().applied_here; }
         bool has_newcomers() const { return of_all && !agreement && rollout->has_newcomers(); }
         bool is_valid() const;

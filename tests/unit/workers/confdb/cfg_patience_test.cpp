@@ -85,6 +85,16 @@ TEST(ReloadPatience, AVoteCannotBeTakenBackAndTheAnswerSaysSo) {
     CfgRing ring(3);
     ring[1].request(1, Request::reload);
     ring.run([&] { return ring.bus.size() == 3; });
+    stand_still(ring, kDeliveryMs);
+    EXPECT_EQ(ring[1].code(1), Code::failed_operation);
+    EXPECT_TRUE(ring[1].said("may still take effect"));
+}
+
+TEST(ReloadPatience, TheWaitForAnotherNodesVoteEndsWithoutTheRingToo) {
+    CfgRing ring(3);
+    ring[3].daemon_answers = false;
+    ring[1].request(1, Request::reload);
+    ring.run();
     stand_still(ring, cfg::Reload::kReadMax.ms() + kDeliveryMs + 250);
     EXPECT_EQ(ring[1].code(1), Code::failed_operation);
     EXPECT_TRUE(ring[1].said("may still take effect"));
