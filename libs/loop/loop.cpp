@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <limits>
@@ -33,13 +34,51 @@ Instant read_clock(clockid_t clock) {
     return {static_cast<std::int64_t>(now.tv_sec) * 1'000'000'000 + now.tv_nsec};
 }
 
+// How far CLOCK_BOOTTIME is ahead of CLOCK_MONOTONIC. Both are steered alike, so that changes only in a suspend.
+class TimeSuspended {
+public:
+    // Each resume also moves the wall clock against CLOCK_MONOTONIC, and the coarse clocks show that at little cost.
+    Duration get() {
+        const Instant wall = read_clock(CLOCK_REALTIME_COARSE);
+        const Duration wall_lead = wall - read_clock(CLOCK_MONOTONIC_COARSE);
+        if (wall_lead.ns != measured_at_wall_lead_.load() && measure()) measured_at_wall_lead_.store(wall_lead.ns);
+        return {ns_.load()};
+    }
+
+private:
+    static constexpr int kTriesMax = 4;
+    static constexpr Duration kErrorMax = microseconds(50);
+
+    // A pause between the readings makes the result too small, never too large. So the largest one is kept, and the clock
+    // never goes back. False: every try was interrupted.
+    bool measure() {
+        for (int i = 0; i < kTriesMax; ++i) {
+            const Instant before = read_clock(CLOCK_MONOTONIC);
+            const Instant boot = read_clock(CLOCK_BOOTTIME);
+            const Instant after = read_clock(CLOCK_MONOTONIC);
+            const std::int64_t found = (boot - after).ns;
+            for (std::int64_t known = ns_.load(); known < found && !ns_.compare_exchange_weak(known, found);) {
+            }
+            if (after - before <= kErrorMax) return true;
+        }
+        return false;
+    }
+
+    std::atomic<std::int64_t> ns_{INT64_MIN}, measured_at_wall_lead_{INT64_MIN};
+};
+
+constinit TimeSuspended time_suspended;
+
 }  // namespace
 
-Instant monotonic_now() { return read_clock(CLOCK_BOOTTIME); }
+Instant monotonic_now() {
+    const Instant counter = read_clock(CLOCK_MONOTONIC_RAW);
+    return counter + time_suspended.get();
+}
 
-Duration time_suspended() {
-    const Instant awake = read_clock(CLOCK_MONOTONIC);
-    return monotonic_now() - awake;
+Duration lead_over_monotonic() {
+    const Instant steered = read_clock(CLOCK_MONOTONIC);
+    return monotonic_now() - steered;
 }
 
 Instant coarse_now() { return read_clock(CLOCK_MONOTONIC_COARSE); }

@@ -94,6 +94,8 @@ public:
     // Called when `deadline()` has passed, and now and then besides.
     virtual Instant deadline() const { return kNever; }
     virtual void on_time(Instant) {}
+    // What on_time() is to be told at this instant of the node's clock, for an engine that goes by another one.
+    virtual Instant own_time(Instant now) const { return now; }
 
     // Of the worker that serves quorum. Once expires() has passed, on_time() comes before every input but on_leases(). Membership
     // gets quorum_state() when the events that belong to it are with the clients.

@@ -78,6 +78,7 @@ void Worker::disconnect(ConnId conn) {
 }
 
 void Worker::tell_time(Instant now) {
+    now = engine_->own_time(now);
     const auto ns = static_cast<std::uint64_t>(now.ns);
     if (resumable()) {
         write_down({.kind = ring::Marker::time, .number = ns});

@@ -276,8 +276,11 @@ void Worker::sleep() {
 
     const Instant status_at = status_dirty_ ? status_due_ : status_due_ + kHeartbeat;
     const Instant retry_at = drops_.empty() && awaited_readers_.empty() && !uplink_.starved() ? kNever : before + kRetry;
+    // The engine's deadline may be the end of a lease, which must not be overslept while the system's clock is slowed.
+    const Instant due = engine_->deadline();
+    const Instant look_at = due == kNever || due <= before ? due : before + loop::safe_part(due - before);
     if (resumable()) started_.journal->beat(false);
-    const auto ready = poller_.wait(std::min({clients_.deadline(), engine_->deadline(), engine_->outside_due(), status_at, retry_at}));
+    const auto ready = poller_.wait(std::min({clients_.deadline(), look_at, engine_->outside_due(), status_at, retry_at}));
     spin_.slept(awaited, loop::monotonic_now() - before);
     handle(ready);
 }

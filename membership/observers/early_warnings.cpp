@@ -82,14 +82,15 @@ void EarlyWarnings::look(const node::Node& node, std::span<const transport::Link
     if (!peers.empty()) look_at_clock();
 }
 
-// CLOCK_MONOTONIC is steered like the clock of the leases, and stands still in a suspend like the raw one.
+// CLOCK_MONOTONIC is kept at the true rate by whoever corrects the time, and stands still in a suspend like the raw clock.
 void EarlyWarnings::look_at_clock() {
     const bool known = slew_.lasting_ppm() != 0;
     slew_.on_clocks(time_by(CLOCK_MONOTONIC), time_by(CLOCK_MONOTONIC_RAW));
     if (!known && slew_.lasting_ppm() != 0)
         MOTET_LOG(
             warning,
-            "the clock is slewed by %lld ppm, which is more than the leases allow for; see motetctl explain clock-slewed",
+            "the clock has been slewed by %lld ppm for an hour, so the machine's counter seems more wrong than the leases "
+            "allow for; see motetctl explain clock-slewed",
             static_cast<long long>(slew_.lasting_ppm()));
 }
 

@@ -1,4 +1,5 @@
-// How much faster than the machine's raw clock the clock of the leases runs, as while chrony corrects the time. Pure.
+// How much faster than the machine's counter the system's clock is made to run for good. That is by how much the counter is
+// wrong, and with it the length of each lease. Pure.
 #pragma once
 #include <cstdint>
 #include <cstdlib>
@@ -19,18 +20,20 @@ public:
         if (passed < kWindow) return;
         const std::int64_t ppm = raw_ == Instant{} ? 0 : (steered - steered_ - passed).ns / passed.ms();
         steered_ = steered, raw_ = raw;
-        // A jump shows in one window, and a pause between the two readings in two, with opposite signs.
         const std::int64_t before = std::exchange(last_ppm_, ppm);
-        const bool lasts = std::abs(ppm) > kMarginPpm && std::abs(before) > kMarginPpm && (ppm > 0) == (before > 0);
-        lasting_ppm_ = lasts ? ppm : 0;
+        const bool goes_on = std::abs(ppm) > kMarginPpm && std::abs(before) > kMarginPpm && (ppm > 0) == (before > 0);
+        if (!goes_on) since_ = raw;
     }
-    // Parts per million; 0 unless it has been beyond the margin for two windows.
-    std::int64_t lasting_ppm() const { return lasting_ppm_; }
+    // Parts per million; 0 unless it has been beyond the margin for kLasting.
+    std::int64_t lasting_ppm() const { return raw_ - since_ >= kLasting ? last_ppm_ : 0; }
 
 private:
-    static constexpr Duration kWindow = seconds(4);
-    Instant steered_, raw_;
-    std::int64_t last_ppm_ = 0, lasting_ppm_ = 0;
+    // A correction of the time looks the same while it lasts. At chrony's default limit, an hour mends five minutes.
+    static constexpr Duration kLasting = seconds(3600);
+    // So long that a pause between the two readings hardly shows.
+    static constexpr Duration kWindow = seconds(60);
+    Instant steered_, raw_, since_;
+    std::int64_t last_ppm_ = 0;
 };
 
 }  // namespace motet

@@ -88,10 +88,9 @@ Process::Ended Process::start(control::Message& message) {
                   "%s/lease_%u: this node has granted leases of up to %lld ms, so it may wait that long for a missing node",
                   options_.state_dir.c_str(), settings_.self().id, static_cast<long long>(ring_file_->stored_lease().ms()));
     witness_.open_file(options_.state_dir, settings_.self().id);
-    const Instant asked_at = loop::monotonic_now();
-    Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, asked_at);
+    Result<GrantFile> grants = GrantFile::open(options_.runtime_dir, loop::monotonic_now());
     if (!grants) return {3, grants.error().text};
-    if (grants->made() != asked_at)
+    if (grants->same_boot())
         control::send_line(control::Type::event, 0, "the machine has not booted since Motet last ran",
                            evidence::saw("same-boot"));
     grant_file_.emplace(std::move(*grants));

@@ -20,9 +20,10 @@ struct GrantFile::Page {
         std::uint64_t node;
         std::int64_t until_ns;
     };
-    std::array<char, 40> boot_id;  // for a directory that is on a disk after all
+    std::array<char, 37> boot_id;  // for a directory that is on a disk after all
+    std::array<char, 3> clock;     // times of another clock say nothing
     std::array<Entry, kNodesMax> entries;
-    std::int64_t made_ns;  // 0 in a stored file that ends before it
+    std::int64_t made_ns;
 };
 
 Result<GrantFile> GrantFile::open(const std::string& runtime_dir, Instant last_grant) {
@@ -39,25 +40,25 @@ Result<GrantFile> GrantFile::open(const std::string& runtime_dir, Instant last_g
                      path.c_str(), std::strerror(failure != 0 ? failure : errno));
     auto* page = static_cast<Page*>(mapped);
     Page fresh{};
+    fresh.clock = {'r', 'a', 'w'};
     fresh.made_ns = last_grant.ns;
     std::ifstream("/proc/sys/kernel/random/boot_id").read(fresh.boot_id.data(), fresh.boot_id.size());
-    if (page->boot_id != fresh.boot_id) *page = fresh;
-    return GrantFile(page);
+    const bool same_boot = page->boot_id == fresh.boot_id;
+    if (!same_boot || page->clock != fresh.clock) *page = fresh;
+    return GrantFile(page, same_boot);
 }
 
-GrantFile::GrantFile(GrantFile&& other) noexcept : page_(std::exchange(other.page_, nullptr)) {}
+GrantFile::GrantFile(GrantFile&& other) noexcept : page_(std::exchange(other.page_, nullptr)), same_boot_(other.same_boot_) {}
 
 GrantFile::~GrantFile() {
     if (page_ != nullptr) ::munmap(page_, sizeof(Page));
 }
 
-Instant GrantFile::made() const { return {page_->made_ns}; }
-
 // What was granted before the file was made has ended one lease later. What is noted counts whole, as the process that
 // granted it may have had a longer T.
 Instant GrantFile::granted(NodeId node, Instant now, Duration longest) const {
     const auto* found = std::ranges::find(page_->entries, node, &Page::Entry::node);
-    if (found == page_->entries.end()) return std::min(made(), now) + longest;
+    if (found == page_->entries.end()) return std::min(Instant{page_->made_ns}, now) + longest;
     return std::min(Instant{found->until_ns}, now + std::max(longest, kLongestNoted));
 }
 

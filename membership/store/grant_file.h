@@ -21,7 +21,8 @@ public:
     GrantFile& operator=(GrantFile&&) = delete;
     ~GrantFile();
 
-    Instant made() const;
+    // Whether an earlier process has left the file since the machine booted.
+    bool same_boot() const { return same_boot_; }
     // What earlier processes have granted to this node. `longest`: of any lease that they may have granted.
     Instant granted(NodeId node, Instant now, Duration longest) const;
     // With all places taken, the one that ends first is used again.
@@ -29,8 +30,9 @@ public:
 
 private:
     struct Page;
-    explicit GrantFile(Page* page) : page_(page) {}
+    GrantFile(Page* page, bool same_boot) : page_(page), same_boot_(same_boot) {}
     Page* page_;
+    bool same_boot_;
 };
 
 }  // namespace motet

@@ -216,7 +216,8 @@ check_PROGRAMS += \
 	tests/integration/clients/sam_app \
 	tests/integration/clients/service_load \
 	tests/integration/clients/silent \
-	tests/integration/clients/slept
+	tests/integration/clients/slept \
+	tests/integration/clients/slewed
 cpg_client_libs = libs/client/libcpg.la libs/client/libcorosync_common.la
 tests_integration_clients_ask_as_SOURCES = tests/integration/clients/ask_as.cpp
 tests_integration_clients_ask_as_LDADD = libs/ipc/libclient.la libs/ring/libring.la libs/base/libbase.la
@@ -249,6 +250,8 @@ tests_integration_clients_rsm_throws_LDADD = libs/client/libmotet-rsm.la libs/cl
 tests_integration_clients_sam_app_LDADD = libs/client/libsam.la
 tests_integration_clients_service_load_LDADD = libs/client/libcmap.la libs/client/libcpg.la libs/client/libcfg.la libs/client/libquorum.la libs/client/libvotequorum.la libs/client/libcorosync_common.la
 tests_integration_clients_silent_LDADD = $(cpg_client_libs)
-# A library to preload.
+# Libraries to preload.
+tests_integration_clients_slewed_CFLAGS = $(AM_CFLAGS) -fPIC
+tests_integration_clients_slewed_LDFLAGS = -Wc,-shared
 tests_integration_clients_slept_CFLAGS = $(AM_CFLAGS) -fPIC
 tests_integration_clients_slept_LDFLAGS = -Wc,-shared

@@ -32,7 +32,7 @@ from harness.own_witness import OwnWitness, has_vote, name_witness
 TREE = Path(BUILD)
 STORED = HERE.parent / "vectors/stored"
 OUT = STORED / sys.argv[1]
-BOOT_ID_BYTES = 40  # at the beginning of the file of grants
+BOOT_ID_BYTES = 37  # at the beginning of the file of grants
 said = {}
 
 
@@ -99,7 +99,8 @@ def new_key(cluster):
 
 def grants(node):
     """The file names the boot, which is of this machine. Its times are of that boot."""
-    path, before = Path(node.run_dir, "leases"), time.clock_gettime_ns(time.CLOCK_BOOTTIME)
+    suspended = time.clock_gettime_ns(time.CLOCK_BOOTTIME) - time.monotonic_ns()
+    path, before = Path(node.run_dir, "leases"), time.clock_gettime_ns(time.CLOCK_MONOTONIC_RAW) + suspended
     if path.exists():
         (OUT / "leases").write_bytes(bytes(BOOT_ID_BYTES) + path.read_bytes()[BOOT_ID_BYTES:])
         said["leases_copied_ns"] = before

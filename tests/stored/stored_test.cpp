@@ -61,16 +61,21 @@ TEST_F(Stored, TheLongestLeaseIsKnownAfterABootWithAShorterToken) {
     EXPECT_GE(count, 3);
 }
 
-// The file was copied while nodes 2 and 3 held leases. It counts only in the boot that it names.
+// The file was copied while nodes 2 and 3 held leases. It counts only in the boot and by the clock that it names.
 TEST_F(Stored, GrantedLeasesAreWaitedOut) {
     const int count = for_each("leases", [&](const fs::path& release) {
         std::fstream(dir + "/leases") << std::ifstream("/proc/sys/kernel/random/boot_id").rdbuf();
+        const bool names_clock = std::ifstream(dir + "/leases").seekg(37).get() != 0;
         const Instant copied{nlohmann::json::parse(std::ifstream(release / "said.json")).at("leases_copied_ns")};
         const Result<GrantFile> file = GrantFile::open(dir, copied);
         ASSERT_TRUE(file);
         for (const NodeId holder : {2U, 3U}) {
-            // A node of which the file says nothing would get the whole minute.
+            // A node of which the file says nothing gets the whole minute.
             const Duration left = file->granted(holder, copied, seconds(60)) - copied;
+            if (!names_clock) {
+                EXPECT_EQ(left, seconds(60));
+                continue;
+            }
             EXPECT_GT(left.ms(), kTimeout.ms() / 2);
             EXPECT_LT(left.ms(), (kTimeout + seconds(1)).ms());
         }

@@ -85,7 +85,7 @@ motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h tools/
 	tools/motetctl/remote/units.cpp tools/motetctl/remote/units.h \
 	tools/motetctl/view/report.cpp tools/motetctl/view/cluster_status.cpp
 motetctl_SOURCES += tools/motetctl/config/reading.cpp tools/motetctl/config/reading.h tools/motetctl/config/needs.cpp tools/motetctl/config/needs.h tools/motetctl/view/report_parts.cpp
-motetctl_LDADD += libs/client/libcfg.la libs/client/libcpg.la $(ARCHIVE_LIBS)
+motetctl_LDADD += libs/client/libcfg.la libs/client/libcpg.la libs/loop/libloop.la $(ARCHIVE_LIBS)
 # Flags of its own, so that the library's source is not shared with libtool's objects.
 motetctl_CXXFLAGS = $(AM_CXXFLAGS) $(ARCHIVE_CFLAGS)
 dist_man8_MANS += docs/man/motetctl-lock.8 docs/man/motetctl-sam.8 docs/man/motet-sam.8

@@ -125,7 +125,8 @@ void SamEngine::values(metrics::ValueWriter& out) const {
             out.u64(base + "poll_period", app.interval_ms);
             // Once a second at most: each change is told to whoever tracks the key.
             // Clients compare it with CLOCK_MONOTONIC.
-            const std::uint64_t heard_ns = app.heard_ns - std::min(app.heard_ns, static_cast<std::uint64_t>(loop::time_suspended().ns));
+            const Instant heard = Instant{static_cast<std::int64_t>(app.heard_ns)} - loop::lead_over_monotonic();
+            const auto heard_ns = static_cast<std::uint64_t>(std::max<std::int64_t>(heard.ns, 0));
             out.u64(base + "last_updated", heard_ns / 1'000'000'000 * 1'000'000'000);
             out.text(base + "state", app.state);
         }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "libs/base/log.h"
+#include "libs/loop/loop.h"
 #include "libs/wire/service.h"
 #include "libs/worker/engine.h"
 
@@ -57,7 +58,12 @@ public:
         engine_->on_request(conn, type, request, payload);
     }
     void on_disconnect(worker::ConnId conn) override { engine_->on_disconnect(conn); }
-    Instant deadline() const override { return Instant{engine_->deadline()}; }
+    // The interface speaks of CLOCK_MONOTONIC, which an engine may also read by itself.
+    Instant deadline() const override {
+        const std::int64_t due = std::max<std::int64_t>(engine_->deadline(), 0);
+        return due > kNever.ns / 2 ? kNever : Instant{due} + loop::lead_over_monotonic();
+    }
+    Instant own_time(Instant now) const override { return now - loop::lead_over_monotonic(); }
     void on_time(Instant now) override { engine_->on_time(now.ns); }
     bool synchronised() const override { return synchronised_; }
     std::string status_json() override {

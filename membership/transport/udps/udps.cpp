@@ -113,10 +113,10 @@ public:
     std::span<const int> descriptors() const override { return descriptors_; }
     Received receive(const std::function<void(ByteView)>& handler) override {
         const Instant now = loop::monotonic_now();
-        if (now >= armed_) {
+        if (now >= may_ring_from_) {
             std::uint64_t expirations = 0;
             (void)!::read(timer_, &expirations, sizeof expirations);
-            armed_ = kNever;
+            armed_ = may_ring_from_ = kNever;
         }
         core_->on_wall_clock(now, sealed::wall_clock());
         const Received got = core_->receive(now, handler);
@@ -197,10 +197,14 @@ private:
     void arm() {
         const Instant due = core_->deadline();
         if (due >= armed_) return;
+        const Instant now = loop::monotonic_now();
+        const Duration left{std::max<std::int64_t>((due - now).ns, 1)};
         itimerspec when{};
-        const std::int64_t ns = std::max<std::int64_t>(due.ns, 1);
-        when.it_value = {.tv_sec = ns / 1'000'000'000, .tv_nsec = ns % 1'000'000'000};
-        if (::timerfd_settime(timer_, TFD_TIMER_ABSTIME, &when, nullptr) == 0) armed_ = due;
+        when.it_value = {.tv_sec = left.ns / 1'000'000'000, .tv_nsec = left.ns % 1'000'000'000};
+        if (::timerfd_settime(timer_, 0, &when, nullptr) != 0) return;
+        armed_ = due;
+        // The timer's clock may run fast, and a timer that has gone off would keep the process awake until it is read.
+        may_ring_from_ = now + loop::safe_part(left);
     }
     void watch_links();
     void tell_intruders(Instant now);
@@ -210,7 +214,7 @@ private:
     udps::Sockets sockets_;
     std::unique_ptr<udps::Core> core_;
     int timer_ = -1;
-    Instant armed_ = kNever;
+    Instant armed_ = kNever, may_ring_from_ = kNever;
     std::vector<int> descriptors_;
     std::vector<LinkWatch> watches_;  // in the order of Core::each_link
     std::vector<LinkState> links_;

@@ -1,6 +1,5 @@
 /* Preloaded into a node, it turns a pause into a suspend: CLOCK_MONOTONIC leaves out as many nanoseconds as the file
- * $MOTET_TEST_SLEPT says, and CLOCK_BOOTTIME goes on. The file is mapped before the process confines itself.
- * With $MOTET_TEST_SLEWED the raw clock runs a tenth faster, so that the others seem slewed. */
+ * $MOTET_TEST_SLEPT says, and CLOCK_BOOTTIME goes on. The file is mapped before the process confines itself. */
 #include <fcntl.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -10,7 +9,6 @@
 #include <unistd.h>
 
 static const volatile int64_t* slept_ns;
-static int slewed;
 
 __attribute__((constructor)) static void map_file(void) {
     const char* path = getenv("MOTET_TEST_SLEPT");
@@ -19,7 +17,6 @@ __attribute__((constructor)) static void map_file(void) {
     void* mapped = mmap(NULL, sizeof *slept_ns, PROT_READ, MAP_SHARED, file, 0);
     if (mapped == MAP_FAILED) abort();
     slept_ns = mapped;
-    slewed = getenv("MOTET_TEST_SLEWED") != NULL;
     close(file);
 }
 
@@ -29,7 +26,6 @@ __attribute__((visibility("default"))) int clock_gettime(clockid_t clock, struct
     if (result != 0 || slept_ns == NULL) return result;
     int64_t ns = now->tv_sec * 1000000000 + now->tv_nsec;
     if (clock == CLOCK_MONOTONIC || clock == CLOCK_MONOTONIC_COARSE || clock == CLOCK_MONOTONIC_RAW) ns -= *slept_ns;
-    if (clock == CLOCK_MONOTONIC_RAW && slewed) ns += ns / 10;
     now->tv_sec = ns / 1000000000;
     now->tv_nsec = ns % 1000000000;
     return 0;

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Leases run out while a machine is suspended, and a machine that once was keeps its quorum, also through a take-over."""
+"""Leases run out in time while a machine is suspended or its clock is slewed. A machine that once was suspended keeps its
+quorum, also through a take-over."""
 from __future__ import annotations
 
 import os
@@ -12,6 +13,7 @@ import time
 
 sys.path[0] += "/.."
 from harness import Checks, Cluster, Node, binary, freeze, wait_for
+from harness.processes import children
 from harness.witness import Witness, overlaps, upsets, wait_not_quorate, wait_together
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
@@ -49,16 +51,42 @@ def suspended(checks: Checks) -> None:
 
 
 def slewed(checks: Checks) -> None:
-    with Cluster(2, start=False, extra=QUORUM) as cluster:
-        slow, other = cluster.nodes
-        slept = cluster.write("slept", "\0" * 8)
-        slow.before = ["env", f"LD_PRELOAD={binary('slept')}", f"MOTET_TEST_SLEPT={slept}", "MOTET_TEST_SLEWED=1"]
-        for node in (other, slow):
+    """With a T of 11 s, a twelfth is far more than the quarter of a second that the granter of a lease adds."""
+    with Cluster(3, start=False, extra=QUORUM, token=5000, token_coefficient=0) as cluster:
+        *others, slow = cluster.nodes
+        slewing = ["env", f"LD_PRELOAD={binary('slewed')}", f"MOTET_TEST_SLEWED={time.monotonic_ns()}"]
+        slow.before = slewing
+        for node in cluster.nodes:
             node.start()
         slow.before = []
-        cluster.wait_members(2)
-        wait_for("the warning", lambda: "clock-slewed" in troubles(slow), 40)
-        checks.that("Health names a slewed clock, and only there", "clock-slewed" not in troubles(other), troubles(other))
+        cluster.wait_members(3)
+        witnesses = [Witness(cluster, n, ask=False) for n in (1, 2, 3)]
+        wait_together(witnesses)
+        mark = cluster.file("holds")
+        slow.before = slewing
+        holder = slow.client("motetctl", "lock", "--untraced", "--lease", 8, "job", "--", "sh", "-c", f">{mark}; exec sleep 60")
+        slow.before = []
+        wait_for("the holder", lambda: os.path.exists(mark), 30)
+
+        checks.watch()
+        freeze(*children(holder.pid))  # now only its timer ends the command
+        frozen = time.monotonic()
+        for node in others:
+            node.pause()
+        time.sleep(1)  # the last leases reach the quorum worker
+        slow.wait_published()
+        left = max(slow.leases()[node.number] for node in others)
+        due = time.monotonic() + left
+        status = holder.wait(30)
+        lasted = time.monotonic() - frozen
+        wait_not_quorate(witnesses[2])
+        late = next(word.read for word in witnesses[2].words if word.read > frozen and not word.quorate) - due
+        print(f"# the node knew {late:.3f} s after the end of its leases, and the command lasted {lasted:.2f} s")
+        checks.in_time("a slewed clock lengthens no lease", late < 0.25, late)
+        checks.in_time("nor the lease of a lock, with its half second", status == 75 and lasted < 8.5, (status, lasted))
+        checks.that("Health does not warn of a correction", "clock-slewed" not in troubles(slow), troubles(slow))
+        for node in others:
+            node.resume()
 
 
 def install(folder: str) -> None:

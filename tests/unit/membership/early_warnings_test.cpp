@@ -134,19 +134,21 @@ TEST(NearMisses, NeitherASlowJoinNorAShorterTokenIsOne) {
     EXPECT_FALSE(misses.wait(second(21)));
 }
 
-TEST(SlewMeter, TellsOnlyOfALastingSlewBeyondTheMargin) {
+TEST(SlewMeter, TellsOfAWrongCounterAndNotOfACorrection) {
     SlewMeter meter;
     Instant steered, raw;
-    const auto after = [&](std::int64_t ppm, int windows) {
-        for (; windows > 0; --windows)
-            meter.on_clocks(steered = steered + microseconds(4 * (1'000'000 + ppm)), raw = raw + seconds(4));
+    const auto after = [&](std::int64_t ppm, int minutes) {
+        for (int second = 0; second < minutes * 60; ++second)
+            meter.on_clocks(steered = steered + microseconds(1'000'000 + ppm), raw = raw + seconds(1));
         return meter.lasting_ppm();
     };
-    EXPECT_EQ(after(1500, 10), 0);
-    EXPECT_EQ(after(-83'333, 1), 0);
-    EXPECT_EQ(after(83'333, 1), 0);
-    EXPECT_EQ(after(-83'333, 2), -83'333);
-    EXPECT_EQ(after(0, 1), 0);
+    EXPECT_EQ(after(1500, 100), 0);
+    EXPECT_EQ(after(-83'333, 50), 0);
+    EXPECT_EQ(after(83'333, 50), 0);
+    EXPECT_EQ(after(0, 2), 0);
+    EXPECT_EQ(after(2500, 50), 0);
+    EXPECT_EQ(after(2500, 15), 2500);
+    EXPECT_EQ(after(0, 2), 0);
 }
 
 }  // namespace

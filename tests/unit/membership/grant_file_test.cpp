@@ -48,11 +48,12 @@ TEST_F(GrantFileTest, AfterItsLossOneWholeLeaseIsWaitedOut) {
     EXPECT_EQ(granted(2), kStart + kLongest);
 }
 
-TEST_F(GrantFileTest, AStoredFileWithoutItsLastFieldKeepsItsGrants) {
+TEST_F(GrantFileTest, OneOfAnotherClockTellsOnlyThatTheMachineHasNotBooted) {
+    EXPECT_FALSE(GrantFile::open(dir, kMade)->same_boot());
     GrantFile::open(dir, kMade)->store(2, kStart + seconds(3));
-    std::filesystem::resize_file(dir + "/leases", 40 + 16 * kNodesMax);
-    EXPECT_EQ(granted(2), kStart + seconds(3));
-    EXPECT_EQ(granted(3), Instant{} + kLongest);
+    std::fstream(dir + "/leases", std::ios::in | std::ios::out).seekp(37).write("\0\0", 3);
+    EXPECT_TRUE(GrantFile::open(dir, kStart)->same_boot());
+    EXPECT_EQ(granted(2), kStart + kLongest);
 }
 
 TEST_F(GrantFileTest, AnErrorNamesTheFile) {

@@ -50,7 +50,7 @@ std::string why(Turn turn) {
 
 int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runtime_dir) {
     const Signals signals;
-    Instant begun = boot_time();  // of the wait for something else than the other contenders
+    Instant begun = loop::monotonic_now();  // of the wait for something else than the other contenders
     const Instant deadline = waiting.timeout ? begun + *waiting.timeout : kNever;
     const bool nonblock = waiting.timeout == Duration{};
     std::optional<Contender> contender;
@@ -70,7 +70,7 @@ int wait_and_run(const Job& job, const Waiting& waiting, const std::string& runt
         const std::string reason = result == CS_OK ? why(turn) : why(result, runtime_dir);
         const bool taken = result == CS_OK && turn == Turn::taken;
         const bool settles = result == CS_OK && (turn == Turn::settling || turn == Turn::join_anew);
-        const Instant now = boot_time();
+        const Instant now = loop::monotonic_now();
         if (taken) begun = now;
         const bool gives_up = now >= deadline && !(nonblock && settles);
         if (!gives_up && now - begun > kSayAfter && said.insert(reason).second) say("waiting: " + reason);

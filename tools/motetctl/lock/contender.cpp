@@ -18,7 +18,7 @@ std::string token_at(GroupLink::Position position) {
 }  // namespace
 
 cs_error_t Contender::advance(Turn& turn) {
-    const Instant limit = boot_time() + patience_;
+    const Instant limit = loop::monotonic_now() + patience_;
     turn = Turn::settling;
     cs_error_t result = queue_ ? CS_OK : open(limit);
     if (result == CS_OK && !queued_) {
@@ -55,7 +55,7 @@ cs_error_t Contender::look(Turn& turn, Instant limit) {
         queue_->on_abandoned(position.abandoned);
     }
     if (result != CS_OK) return result;
-    turn = queue_->turn(lease_, boot_time());
+    turn = queue_->turn(lease_, loop::monotonic_now());
     return CS_OK;
 }
 
@@ -99,7 +99,7 @@ cs_error_t Contender::keep() {
 }
 
 void Contender::leave() {
-    const Instant limit = boot_time() + std::min(patience_, kGrace);
+    const Instant limit = loop::monotonic_now() + std::min(patience_, kGrace);
     if (holder_link_.has_joined()) (void)holder_link_.leave(limit);
     if (std::exchange(queued_, false)) (void)queue_link_.leave(limit);
 }

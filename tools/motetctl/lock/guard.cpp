@@ -25,7 +25,8 @@ int lost(const Job& job, const char* why) {
     return kCutShort;
 }
 
-// The kernel kills this process at a given time, also if it is stopped or waits.
+// The kernel kills this process by a given time, also if it is stopped or waits. The kernel's clock may be slowed, so the
+// timer is set to go off early, and a process that runs puts it off again and again.
 class KillTimer {
 public:
     bool create() {
@@ -34,13 +35,28 @@ public:
         event.sigev_signo = SIGKILL;
         return timer_create(CLOCK_BOOTTIME, &event, &timer_) == 0;
     }
-    void set(Instant at) const {
-        const itimerspec when{.it_interval = {}, .it_value = {at.ns / 1'000'000'000, at.ns % 1'000'000'000}};
-        timer_settime(timer_, TIMER_ABSTIME, &when, nullptr);
+    void set(Instant at) {
+        at_ = at;
+        (void)put_off();
     }
+    // Returns when to call it again.
+    Instant put_off() const {
+        // The timer is absolute and its clock is read first, so that a pause in here cannot delay it.
+        timespec steered{};
+        clock_gettime(CLOCK_BOOTTIME, &steered);
+        const Instant now = loop::monotonic_now();
+        const Duration left = std::max(at_ - now, Duration{});
+        const std::int64_t ns = (seconds(steered.tv_sec) + Duration{steered.tv_nsec} + loop::safe_part(left)).ns;
+        arm({.it_interval = {}, .it_value = {ns / 1'000'000'000, ns % 1'000'000'000}});
+        return now + left / 2;
+    }
+    void cancel() const { arm({}); }
 
 private:
+    void arm(const itimerspec& when) const { timer_settime(timer_, TIMER_ABSTIME, &when, nullptr); }
+
     timer_t timer_{};
+    Instant at_;
 };
 
 const char* why_lost(cs_error_t error) {
@@ -55,14 +71,14 @@ public:
 
     int run() {
         if (timer_.create()) {
-            extend(boot_time());
+            extend(loop::monotonic_now());
             command_ = Command::start(job_.command, signals_.original_mask(), job_.trace, contender_.anchor());
         }
         if (!command_) return std::fputs("motetctl: lock: no process can be started\n", stderr), kFailed;
         setsid();
-        release_at_ = boot_time() + job_.at_least;
-        for (; running_ || boot_time() < release_at_; running_ = command_->reap()) step();
-        timer_.set({});
+        release_at_ = loop::monotonic_now() + job_.at_least;
+        for (; running_ || loop::monotonic_now() < release_at_; running_ = command_->reap()) step();
+        timer_.cancel();
         contender_.leave();
         if (why_lost_ != nullptr) return lost(job_, why_lost_);
         if (cut_off_.empty() && command_->interrupted()) cut_off_ = left_running_;
@@ -79,17 +95,17 @@ public:
 private:
     void step() {
         if (running_ && command_->status() && ended_at_ == kNever) {
-            ended_at_ = boot_time();
+            ended_at_ = loop::monotonic_now();
             if (held_) left_running_ = command_->name_others();
         }
         if (ended_at_ != kNever && linger_) kill_at_ = std::min(kill_at_, ended_at_ + *linger_);
-        const bool kills = running_ && boot_time() >= kill_at_;
+        const bool kills = running_ && loop::monotonic_now() >= kill_at_;
         if (kills) send(SIGKILL);
         killed_unasked_ = killed_unasked_ || (kills && !asked_to_end_ && !job_.linger_is_chosen);
-        const Instant next = !running_ ? release_at_ : kills ? boot_time() + kLook : kill_at_;
+        const Instant next = !running_ ? release_at_ : kills ? loop::monotonic_now() + kLook : kill_at_;
         bool key = false;
         const int signal = signals_.wait(held_ ? contender_.descriptors() : std::vector<int>{},
-                                         std::min(next, held_ ? renew_at_ : kNever), &key);
+                                         std::min({next, held_ ? renew_at_ : kNever, timer_.put_off()}), &key);
         asked_to_end_ = asked_to_end_ || (signal != 0 && signal != SIGTSTP);
         if (signal == kRelease) hurry(job_.lease / 5);
         if (signal != 0 && signal != kRelease && signal != SIGTSTP && !key) end(job_.lease / 5);
@@ -98,20 +114,20 @@ private:
 
     // An answer is awaited in short turns: while the quorum worker is slow, the other connections may end.
     void keep() {
-        const Instant now = boot_time();
+        const Instant now = loop::monotonic_now();
         cs_error_t result = CS_OK;
         bool renewed = false;
         if (now >= renew_at_) {
             asked_ = std::min(asked_, now);
             result = contender_.renew(std::min(until_, now + kLook));
             renewed = result == CS_OK;
-            if (result == CS_ERR_TIMEOUT && boot_time() < until_) result = CS_OK;
+            if (result == CS_ERR_TIMEOUT && loop::monotonic_now() < until_) result = CS_OK;
         }
         if (result == CS_OK) result = contender_.keep();
         if (result == CS_OK) return renewed ? extend(std::exchange(asked_, kNever)) : void();
         held_ = false;
         if (running_) why_lost_ = why_lost(result);
-        timer_.set(std::min(until_, boot_time()) + kEnding);
+        timer_.set(std::min(until_, loop::monotonic_now()) + kEnding);
         hurry({});
         end(kEnding - kEnding / 5);
     }
@@ -130,7 +146,7 @@ private:
 
     void end(Duration warning) {
         if (!std::exchange(warned_, true)) send(SIGTERM);
-        kill_at_ = std::min(kill_at_, boot_time() + warning);
+        kill_at_ = std::min(kill_at_, loop::monotonic_now() + warning);
         release_at_ = {};
     }
 
@@ -181,7 +197,7 @@ int Signals::wait(const std::vector<int>& others, Instant until, bool* key) cons
     std::vector<pollfd> events{{fd_.get(), POLLIN, 0}};
     for (const int fd : others) events.push_back({fd, POLLIN, 0});
     poll(events.data(), events.size(),
-         static_cast<int>(std::clamp<std::int64_t>((until - boot_time()).ms() + 1, 0, kLongestMs)));
+         static_cast<int>(std::clamp<std::int64_t>((until - loop::monotonic_now()).ms() + 1, 0, kLongestMs)));
     for (signalfd_siginfo got{}; read(fd_.get(), &got, sizeof got) == sizeof got;) {
         const auto number = static_cast<int>(got.ssi_signo);
         if (key != nullptr) *key = got.ssi_code == SI_KERNEL && (number == SIGINT || number == SIGQUIT);

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <cstring>
-#include <ctime>
 
 #include "libs/wire/client_cpg.h"
 #include "libs/wire/client_quorum.h"
@@ -19,7 +18,7 @@ constexpr std::uint32_t kRequestMax = 256;
 constexpr std::size_t kReplyMax = 4096;
 
 int milliseconds_until(Instant limit) {
-    return static_cast<int>(std::clamp<std::int64_t>((limit - boot_time()).ms() + 1, 1, INT32_MAX));
+    return static_cast<int>(std::clamp<std::int64_t>((limit - loop::monotonic_now()).ms() + 1, 1, INT32_MAX));
 }
 
 cs_error_t error_of(ipc::Outcome outcome) {
@@ -65,12 +64,6 @@ bool read_view(ByteView event, View& view) {
 }
 
 }  // namespace
-
-Instant boot_time() {
-    timespec now{};
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return {now.tv_sec * 1'000'000'000 + now.tv_nsec};
-}
 
 cs_error_t Link::connect(const char* service, Instant limit) {
     return static_cast<cs_error_t>(ipc::ClientLink::connect(service, kRequestMax, link_, milliseconds_until(limit)));
@@ -155,7 +148,7 @@ cs_error_t GroupLink::position(Position& out, Instant limit) {
     ByteView rest = reply;
     if (result != CS_OK || !take(rest, said) || !take(rest, abandoned)) return result != CS_OK ? result : CS_ERR_LIBRARY;
     const auto age_ms = static_cast<std::int64_t>(std::min<std::uint64_t>(abandoned.age_ms, INT32_MAX));
-    out = {said.ring_seq, said.holders, boot_time() - milliseconds(age_ms)};
+    out = {said.ring_seq, said.holders, loop::monotonic_now() - milliseconds(age_ms)};
     return CS_OK;
 }
 
@@ -194,7 +187,7 @@ cs_error_t QuorumLink::open(Instant limit) {
 cs_error_t QuorumLink::lease(Lease& out, Instant limit) {
     Bytes reply;
     quorum::LeaseReply said;
-    const Instant asked = asked_.value_or(boot_time());
+    const Instant asked = asked_.value_or(loop::monotonic_now());
     cs_error_t result = asked_ ? CS_OK : post(static_cast<std::uint16_t>(quorum::Request::lease), {});
     if (result != CS_OK) return result;
     result = collect(reply, limit);
@@ -203,7 +196,7 @@ cs_error_t QuorumLink::lease(Lease& out, Instant limit) {
     out = {.quorate = said.quorate != 0,
            .peer_in_doubt = said.peer_in_doubt != 0,
            .ring = said.ring_seq,
-           .since = boot_time() - milliseconds(said.age_ms),
+           .since = loop::monotonic_now() - milliseconds(said.age_ms),
            .until = asked + milliseconds(said.left_ms)};
     return CS_OK;
 }

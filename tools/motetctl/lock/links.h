@@ -8,12 +8,10 @@
 #include <string>
 
 #include "libs/ipc/client_link.h"
+#include "libs/loop/loop.h"
 #include "tools/motetctl/lock/queue.h"
 
 namespace motet::ctl::lock {
-
-// Goes on while the machine is suspended.
-Instant boot_time();
 
 // A call that gets no answer by `limit` returns CS_ERR_TIMEOUT, and the link is of no further use.
 class Link {

@@ -57,7 +57,7 @@ void print_table(const std::map<std::string, Lock>& locks) {
 }  // namespace
 
 cs_error_t print_locks(bool json, Duration patience) {
-    const Instant limit = boot_time() + patience;
+    const Instant limit = loop::monotonic_now() + patience;
     GroupLink link;
     std::vector<GroupLink::Membership> all;
     cs_error_t result = link.open(limit);
