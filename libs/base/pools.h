@@ -23,12 +23,13 @@ inline constexpr std::size_t kMiB = 1U << 20;
 
 // ipc.connections_max and ipc.connections_per_user_max may change these; the proportion of the first two stays.
 inline constexpr Pool kConnections{"connections to a service", 4096, 3072, 256};
-// An event counts as its length and kEventCost. Admins have no bound.
+// This bounds the time that one input takes. An event counts as kEventCost and the bytes that it shares with no other.
+// Admins have no bound.
 inline constexpr Pool kFanOut{"events that one message or change causes", 0, 256 * kMiB, 128 * kMiB};
 inline constexpr std::size_t kEventCost = 1024;
 inline constexpr std::size_t kFanOutAssured = 20 * kMiB;  // for each user, whatever the others have had
 // The memory for the backlogs of one service. The supervisor only keeps it; ipc::Overflow divides it.
-inline constexpr std::size_t kOverflowSize = 768 * kMiB + kMiB / 4;
+inline constexpr std::size_t kOverflowSize = 1280 * kMiB + kMiB / 4;
 // Limited users give way when an admin's client needs the room.
 inline constexpr Pool kBacklog{"events that wait for slow readers", 256 * kMiB, 256 * kMiB, 128 * kMiB};
 

@@ -1,5 +1,6 @@
 // The memory in which a worker keeps events that do not fit into its clients' rings: one segment for all clients, in chunks of
 // 64 KiB that belong to one client's stream each. A successor finds the streams again, so nothing is lost with the process.
+// Behind the chunks lie the bodies that several streams refer to, which EventPool manages.
 #pragma once
 #include <cstdint>
 #include <unordered_map>
@@ -16,7 +17,8 @@ public:
     static constexpr std::uint64_t kChunk = 64 * 1024;
     static constexpr std::uint32_t kChunks = 12288;   // the bytes of all backlogs and a begun chunk at both ends of each
     static constexpr std::uint64_t kTable = 256 * 1024;
-    static constexpr std::uint64_t kSize = kTable + kChunk * kChunks;
+    static constexpr std::uint32_t kBodies = 2 * pools::kBacklog.all;   // with room for the gaps between them
+    static constexpr std::uint64_t kSize = kTable + kChunk * kChunks + kBodies;
     static_assert(kSize == pools::kOverflowSize);
 
     static Result<Overflow> map(int fd);
@@ -35,6 +37,9 @@ public:
     bool allocate(std::uint64_t conn, std::uint64_t index, Chunk& out);
     void free(const Chunk& chunk);
     std::uint8_t* data(const Chunk& chunk) const { return memory_.data() + kTable + chunk.number * kChunk; }
+
+    std::uint8_t* bodies() const { return memory_.data() + (kSize - kBodies); }
+    void discard_bodies(std::uint64_t offset, std::uint64_t length) { memory_.discard(kSize - kBodies + offset, length); }
 
 private:
     static constexpr std::size_t kWarmMax = 128;   // free chunks that keep their pages

@@ -71,7 +71,8 @@ Result<Server::Adopted> Server::adopt(const Connection& connection) {
     client.events.emplace(page, client.peer.page());
     client.requests.emplace(page, client.peer.page(), static_cast<std::uint32_t>(client.peer.capacity() / 2),
                             client.peer.capacity());
-    client.backlog.emplace(overflow_, connection.id, page);
+    if (connection.limited) ++users_[connection.uid].clients;
+    client.backlog.emplace(pool_, connection.limited ? users_[connection.uid].account : admins_, connection.id, page);
     const ring::Producer::Commit last = client.events->committed();
     client.in_ring = {{last.a, last.b}, last.c};
     client.has = client.last = std::max(client.in_ring, client.backlog->last_key());
@@ -80,7 +81,6 @@ Result<Server::Adopted> Server::adopt(const Connection& connection) {
     while (!client.backlog->empty() && client.backlog->front().key <= client.in_ring && !defect("overflow move without comparison"))
         client.backlog->pop();
     client.backlog->settle();
-    backlog_total_ += client.backlog->bytes();
     client.local_excess = client.backlog->bytes();
     client.lag_progress = client.progress();
 
@@ -95,7 +95,7 @@ Result<Server::Adopted> Server::adopt(const Connection& connection) {
     replied_.push_back(&client);
     activate(client);
     if (!client.backlog->empty()) {
-        client.lagging = true;
+        client.lagging = client.put_off = true;
         lagging_.push_back(&client);
         if (next_watch_ == kNever) next_watch_ = {};
         touch(client);
@@ -143,6 +143,7 @@ bool Server::open(ConnId conn) const {
 void Server::resumed() {
     resuming_ = false;
     overflow_.free_unclaimed();
+    pool_.all_taken_up();
     for (auto& [id, client] : by_id_) {
         client->own.page()->flow_control.store(flow_of(*client), std::memory_order_release);
         if (!client->adopted_used || client->closing) continue;
@@ -369,8 +370,8 @@ void Server::close_link(Client& client) {
     announce_end(client.own.page(), client.conn.socket, client.close_reason);
     poller_.remove(client.conn.socket);
     close(client.conn.socket);
-    backlog_total_ -= client.backlog->bytes();
     client.backlog->clear();
+    if (client.conn.limited && --users_[client.conn.uid].clients == 0) users_.erase(client.conn.uid);
     if (client.active) std::erase(active_, &client);
     if (client.touched) std::erase(touched_, &client);
     if (client.lagging) std::erase(lagging_, &client);

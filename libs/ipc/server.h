@@ -14,6 +14,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "libs/base/alike_events.h"
 #include "libs/base/bytes.h"
 #include "libs/base/event_fields.h"
 #include "libs/base/pools.h"
@@ -22,6 +23,7 @@
 #include "libs/config/keys.h"
 #include "libs/ipc/backlog.h"
 #include "libs/ipc/cause.h"
+#include "libs/ipc/event_pool.h"
 #include "libs/ipc/overflow.h"
 #include "libs/loop/loop.h"
 #include "libs/ring/ring.h"
@@ -77,8 +79,9 @@ struct Limits {
     // Bytes of events beyond the ring; at the bound the client is cut off. A member that hands its state to a newcomer from inside
     // a callback reads nothing meanwhile and gets all of it too: 128 MiB with Proxmox VE's file system.
     std::size_t backlog_per_client = "ipc.client_backlog_bytes"_key.by_default();
-    std::size_t backlog_total = pools::kBacklog.all;  // of all clients; at the bound the one with most is cut off
+    std::size_t backlog_total = pools::kBacklog.all;  // of memory, for all clients; at the bound the one with most is cut off
     std::size_t backlog_paced = 32u << 20;       // a client that reads, but slowly, is kept below this by slowing senders
+    std::size_t limited_copies = 16u << 20;      // bytes into limited clients' rings for one input, and again in each round; the rest waits
     unsigned idle_tokens_per_second = 1000;      // wake-ups without any work; beyond: not listened to for the penalty
     Duration token_penalty = milliseconds(10);
     Duration lag_watch = milliseconds(1);    // how often laggards are looked at while there are any
@@ -177,6 +180,8 @@ public:
 
     // Events of one client keep their order; causes never go back. An unknown or closing connection is ignored.
     void event(ConnId conn, std::uint16_t type, const Cause& cause, std::span<const ByteView> pieces);
+    // Until the next call, the events have that much in common, and backlogs share it.
+    void set_alike(Alike alike);
     // Whether the following events are caused by a message of another node, which no sender here is to blame for.
     void set_from_other_node(bool other) { from_other_node_ = other; }
     // The answer to request `number`; the client sleeps on it or spins for it.
@@ -198,7 +203,7 @@ public:
     bool overfeeds(ConnId conn) const;
     std::vector<SlowReader> slow_readers(Instant now) const;
     std::size_t clients() const { return by_id_.size(); }
-    std::size_t backlog_bytes() const { return backlog_total_; }
+    std::size_t backlog_bytes() const { return pool_.bytes(); }
 
 private:
     struct Client;
@@ -213,10 +218,13 @@ private:
     void close_link(Client& client);
     void token(Client& client, char kind);
     void drain_tokens(Client& client, Instant now);
+    std::span<const ByteView> common_part(std::span<const ByteView> pieces) const;
     void append_backlog(Client& client, std::uint16_t type, std::span<const ByteView> pieces, std::size_t length);
+    bool make_room(Client& client, std::size_t bytes);
+    bool refill(Client& client, std::size_t& limited_copies);
     void wake_caller(Client& client);
     void give_up(Client& client);
-    void move_backlog(Client& client);
+    std::size_t move_backlog(Client& client);   // returns the bytes that it has copied
     void publish_link(Client& client);
     void touch(Client& client);
     bool within_fan_out(const Client& client, const Cause& cause, std::size_t length);
@@ -230,6 +238,16 @@ private:
     Service& service_;
     const Limits limits_;
     Overflow overflow_;
+    EventPool pool_{overflow_};
+    struct User {
+        EventPool::Account account;
+        std::size_t clients = 0;
+    };
+    std::map<std::uint32_t, User> users_;   // the limited ones
+    EventPool::Account admins_;
+    Alike alike_ = Alike::no;
+    std::optional<EventPool::Body> body_;   // of those alike events, once a backlog has needed it
+    EventPool::Account own_;                // which holds that body
     bool resuming_ = true;
     std::unordered_map<ConnId, std::unique_ptr<Client>> by_id_;
     std::array<Client*, 1024> recent_{};  // by low bits of the id: the way from an id to its client without hashing
@@ -246,7 +264,6 @@ private:
     static constexpr std::size_t kClosedMax = 256;
     std::deque<Connection> closed_;   // for who follows the clients in the statistics: a short connection falls between two looks
     std::vector<Client*> penalised_;
-    std::size_t backlog_total_ = 0;
     std::uint64_t flow_ = 0;
     Groups held_groups_;
     Instant flow_review_{};
@@ -258,7 +275,7 @@ private:
     const Client* serving_ = nullptr;   // whose request is with the service
     struct {
         Cause cause;
-        std::size_t all_users = 0;
+        std::size_t all_users = 0, copied = 0;
         std::map<std::uint32_t, std::size_t> of_user;
     } fan_out_;
     Instant next_watch_ = kNever;

@@ -21,6 +21,7 @@ struct Server::Client {
     bool hung_up = false;           // the process is gone; what it left in its ring is still served
     std::uint64_t serve_until = 0;  // position where that ends, come what may
     bool space_wanted = false;      // a token will tell of room in the event ring
+    bool put_off = false;           // its ring may have room for its backlog, and then no token will tell
     bool warned = false;            // the soft backlog limit was logged
     unsigned empty_rounds = 0;
     ring::CutReason close_reason = ring::CutReason::none;

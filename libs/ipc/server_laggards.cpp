@@ -1,6 +1,7 @@
 // What becomes of clients that read their events too slowly, and whom they may hold back.
 #include <algorithm>
-#include <map>
+#include <functional>
+#include <iterator>
 #include <utility>
 
 #include "libs/ipc/server_client.h"
@@ -21,7 +22,8 @@ constexpr std::size_t three_quarters(std::size_t bound) { return bound / 4 * 3; 
 // but not by limited senders here.
 void Server::watch_laggards(Instant now) {
     Groups held;
-    std::size_t of_admins = 0, of_slowest_reader = 0;  // bytes of backlog; that reader is an admin's
+    std::size_t of_slowest_reader = 0;  // bytes of backlog; that reader is an admin's
+    bool an_admin_reads = false;        // in a crowd, many short backlogs can fill the pool
     starving_ = false;
     enforce_backlog_shares();
     for (std::size_t i = 0; i < lagging_.size();) {
@@ -46,18 +48,18 @@ void Server::watch_laggards(Instant now) {
         const bool is_reading_admin = moves && !client.conn.limited;
         // Senders give up after some seconds of refusals, so a very slow reader gets more while the backlogs are small.
         // The rest of the room is kept for a burst from another node, which cannot be refused.
-        if (now - client.overrun_since > limits_.refusal_max && backlog_total_ < limits_.bound() / 8)
+        if (now - client.overrun_since > limits_.refusal_max && pool_.bytes() < limits_.bound() / 8)
             client.local_excess = 0;
         const bool overrun = client.local_excess > limits_.paced() / (client.overrun_since != kNever ? 8 : 4);
         client.overrun_since = overrun ? std::min(client.overrun_since, now) : kNever;
         const bool holds_admins = is_reading_admin && (overrun || far_behind());
         if (holds) held[std::string(service_.group_of(client.conn.id))] |= holds_admins;
-        if (!client.conn.limited) of_admins += client.backlog->bytes();
+        an_admin_reads |= client.reads && !client.conn.limited;
         if (is_reading_admin) of_slowest_reader = std::max(of_slowest_reader, client.backlog->bytes());
         ++i;
     }
     const bool near_bound = of_slowest_reader > three_quarters(limits_.backlog_per_client) ||
-                            (of_slowest_reader != 0 && of_admins > three_quarters(limits_.backlog_total));
+                            (an_admin_reads && admins_.bytes > three_quarters(limits_.backlog_total));
     if (!near_bound) {
         pace_ = Pace::usual;
     } else if (pace_ == Pace::usual || (pace_ == Pace::held && held_since_ == Instant{})) {
@@ -74,15 +76,18 @@ void Server::watch_laggards(Instant now) {
     next_watch_ = lagging_.empty() ? kNever : now + limits_.lag_watch;
 }
 
+// Those that are furthest behind go first, as the others may share their events.
 void Server::enforce_backlog_shares() {
-    if (backlog_total_ <= pools::kBacklog.user) return;
-    std::map<std::uint32_t, std::size_t> of_user;
-    for (Client* client : lagging_) {
-        if (!client->conn.limited || client->closing) continue;
-        std::size_t& held = of_user[client->conn.uid];
-        if (held + client->backlog->bytes() > pools::kBacklog.user) give_up(*client);
-        held += client->backlog->bytes();
-    }
+    if (pool_.bytes() <= pools::kBacklog.user) return;
+    const auto beyond_share = [this](const Client* client) {
+        return client->conn.limited && !client->closing && !client->backlog->empty() &&
+               users_.at(client->conn.uid).account.bytes > pools::kBacklog.user;
+    };
+    std::vector<Client*> suspects;
+    std::ranges::copy_if(lagging_, std::back_inserter(suspects), beyond_share);
+    std::ranges::sort(suspects, std::greater(), [](const Client* client) { return client->backlog->bytes(); });
+    for (Client* client : suspects)
+        if (beyond_share(client)) give_up(*client);
 }
 
 // Whoever holds most goes, not whoever asks last; and a limited user before any admin.

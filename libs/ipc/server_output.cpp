@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
+#include "libs/base/assert.h"
 #include "libs/base/crash_point.h"
 #include "libs/base/log.h"
 #include "libs/ipc/server_client.h"
@@ -15,6 +17,7 @@ namespace {
 
 constexpr unsigned kSpaceTries = 4;
 constexpr std::size_t kLocalShare = 4;  // behind a burst from another node, senders here may add a quarter of what is read
+constexpr std::size_t kSharedFrom = 256;  // bytes; a shorter body would save less than its bookkeeping costs
 constexpr Duration kThrottledWatch = milliseconds(20);  // how often a sleeping worker looks at laggards
 
 std::size_t total(std::span<const ByteView> pieces) {
@@ -37,9 +40,14 @@ void Server::event(ConnId conn, std::uint16_t type, const Cause& cause, std::spa
     } else {
         client->last = {cause, client->last.cause == cause ? client->last.count + 1 : 1};
     }
-    if (client->conn.limited && !within_fan_out(*client, cause, total(pieces))) return cut(*client, ring::CutReason::backlog);
+    if (client->conn.limited) {
+        const std::size_t length = total(pieces), common = total(common_part(pieces));
+        if (!within_fan_out(*client, cause, length - common)) return cut(*client, ring::CutReason::backlog);
+        // However many such clients there are, they must not keep the worker from the others for long.
+        if (common != 0 && client->backlog->empty() && (fan_out_.copied += length) > limits_.limited_copies) client->put_off = true;
+    }
     ++client->events_given;
-    if (client->backlog->empty()) {
+    if (client->backlog->empty() && !client->put_off) {
         if (client->events->worth_publishing()) publish_link(*client);   // long batches are taken while they grow
         const ring::Push pushed = client->events->push(type, cause.delivery, pieces);
         if (pushed == ring::Push::ok) {
@@ -51,13 +59,26 @@ void Server::event(ConnId conn, std::uint16_t type, const Cause& cause, std::spa
     append_backlog(*client, type, pieces, total(pieces));
 }
 
+void Server::set_alike(Alike alike) {
+    alike_ = alike;
+    if (body_) pool_.release(own_, *body_);
+    body_.reset();
+}
+
+// The last pieces, if they are worth sharing.
+std::span<const ByteView> Server::common_part(std::span<const ByteView> pieces) const {
+    if (alike_ == Alike::no || pieces.empty()) return {};
+    const std::span<const ByteView> common = pieces.subspan(alike_ == Alike::wholly ? 0 : 1);
+    return total(common) >= kSharedFrom ? common : std::span<const ByteView>();
+}
+
 bool Server::has_read_all(ConnId conn) {
     Client* client = find(conn);
     return client == nullptr || (client->backlog->empty() && client->events->consumer_caught_up());
 }
 
 bool Server::within_fan_out(const Client& client, const Cause& cause, std::size_t length) {
-    if (!(fan_out_.cause == cause)) fan_out_ = {cause, 0, {}};
+    if (!(fan_out_.cause == cause)) fan_out_ = {cause, 0, 0, {}};
     std::size_t& of_user = fan_out_.of_user[client.conn.uid];
     const std::size_t cost = length + pools::kEventCost;
     if (of_user + cost <= pools::kFanOutAssured || pools::kFanOut.has_room({of_user, fan_out_.all_users}, cost)) {
@@ -73,8 +94,12 @@ bool Server::within_fan_out(const Client& client, const Cause& cause, std::size_
 
 void Server::append_backlog(Client& client, std::uint16_t type, std::span<const ByteView> pieces, std::size_t length) {
     const auto id = static_cast<unsigned long long>(client.conn.id);
-    const std::size_t cost = Backlog::cost_of(length);
-    const std::size_t bytes = client.backlog->bytes() + cost;
+    const std::span<const ByteView> common = common_part(pieces);
+    const std::size_t common_length = total(common), own_length = length - common_length;
+    MOTET_ASSERT(!body_ || body_->length == common_length, "alike events have %u and %zu bytes", body_->length, common_length);
+    const std::size_t before = client.backlog->bytes();
+    const bool again = body_ && client.backlog->ends_with(*body_);
+    const std::size_t bytes = before + Backlog::cost_of(again ? own_length : length);
     if (length > client.events->record_max()) {
         MOTET_EVENT(error, cut_off_event(client.conn.pid),
                   "connection %llu of process %d is cut off: an event of %zu bytes, more than its ring can carry (%u)", id,
@@ -82,10 +107,11 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
         return cut(client, ring::CutReason::reset);
     }
     if (bytes > limits_.backlog_per_client) return give_up(client);
-    while (backlog_total_ + cost > limits_.backlog_total) {
-        give_up(first_to_go(client));
-        if (client.closing) return;
+    if (common_length != 0 && !body_) {
+        if (!make_room(client, EventPool::cost_of(common_length))) return;
+        body_ = pool_.store(own_, common, common_length);  // if that fails, the client gets a copy
     }
+    if (!make_room(client, body_ ? Backlog::cost_beside_body(own_length) : Backlog::cost_of(length))) return;
     if (!client.warned && bytes > limits_.paced() / 4) {
         client.warned = true;
         MOTET_LOG(notice,
@@ -94,9 +120,9 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
     }
     // What waits counts at once; so everything before it must have been published.
     if (client.backlog->empty()) publish_link(client);
-    if (!client.backlog->append(type, client.last, pieces, length)) return give_up(client);
-    backlog_total_ += cost;
-    if (!from_other_node_) client.local_excess += cost;
+    const std::span<const ByteView> own = body_ ? pieces.first(pieces.size() - common.size()) : pieces;
+    if (!client.backlog->append(type, client.last, own, total(own), body_)) return give_up(client);
+    if (!from_other_node_) client.local_excess += client.backlog->bytes() - before;
     if (serving_ != nullptr && serving_->conn.limited) client.fed_by.insert(serving_->conn.uid);
     if (!client.lagging) {
         client.lagging = true;
@@ -108,20 +134,26 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
     if (!client.space_wanted) touch(client);  // publish() arranges for a token when there is room
 }
 
+// False: the client itself had to go.
+bool Server::make_room(Client& client, std::size_t bytes) {
+    while (!client.closing && pool_.bytes() + bytes > limits_.backlog_total) give_up(first_to_go(client));
+    return !client.closing;
+}
+
 void Server::give_up(Client& client) {
     MOTET_EVENT(warning, cut_off_event(client.conn.pid),
               "connection %llu of process %d is cut off: %s; %zu bytes are waiting (limit %zu), "
               "%zu for all clients (limit %zu)",
               static_cast<unsigned long long>(client.conn.id), client.conn.pid,
               client.reads ? "its events come faster than it reads them" : "it does not read its events", client.backlog->bytes(),
-              limits_.backlog_per_client, backlog_total_, limits_.backlog_total);
+              limits_.backlog_per_client, pool_.bytes(), limits_.backlog_total);
     cut(client, ring::CutReason::backlog);  // first: a successor must not take the rest for all
-    backlog_total_ -= client.backlog->bytes();
     client.backlog->clear();  // its memory is wanted at once
 }
 
-void Server::move_backlog(Client& client) {
-    client.space_wanted = false;
+std::size_t Server::move_backlog(Client& client) {
+    client.space_wanted = client.put_off = false;
+    std::size_t copied = 0;
     const std::size_t before = client.backlog->bytes();
     while (!client.backlog->empty()) {
         const Backlog::Item item = client.backlog->front();
@@ -129,13 +161,14 @@ void Server::move_backlog(Client& client) {
         if (pushed == ring::Push::violation) violation(client, "its event cursor is impossible");
         if (pushed != ring::Push::ok) break;
         client.in_ring = item.key;
+        copied += item.length;
         client.backlog->pop();
         if (client.events->worth_publishing()) publish_link(client);
     }
     const std::size_t moved = before - client.backlog->bytes();
-    backlog_total_ -= moved;
     client.local_excess = std::min(client.local_excess - std::min(client.local_excess, moved / kLocalShare), client.backlog->bytes());
     touch(client);
+    return copied;
 }
 
 // The commit slot first: a successor finds what everything up to the published head stands for. Then the end of the backlog:
@@ -155,35 +188,40 @@ void Server::publish_events() {
         if (!client->closing) publish_link(*client);
 }
 
+// Whoever has had a turn and is not done goes behind those that have had none.
 void Server::publish() {
-    for (std::size_t i = 0; i < touched_.size();) {
+    std::size_t waiting = 0, limited_copies = 0;
+    const std::size_t count = touched_.size();
+    for (std::size_t i = 0; i < count; ++i) {
         Client& client = *touched_[i];
-        bool settled = true;
         if (!client.closing) {
             publish_link(client);
             if (client.requests->release()) {
                 token(client, 's');
                 client.requests->space_served();
             }
-            for (unsigned tries = 0; !client.backlog->empty() && !client.space_wanted && !client.closing; ++tries) {
-                if (tries == kSpaceTries) {
-                    settled = false;  // it reads while we write: carry on in the next round
-                    break;
-                }
-                client.space_wanted = client.events->want_space();
-                if (client.space_wanted) break;
-                move_backlog(client);
-                publish_link(client);
+            if (client.conn.limited && limited_copies >= limits_.limited_copies && !client.backlog->empty() && !client.space_wanted) {
+                touched_[waiting++] = &client;
+                continue;
             }
         }
-        if (!settled) {
-            ++i;
-            continue;
-        }
-        client.touched = false;
-        touched_[i] = touched_.back();
-        touched_.pop_back();
+        client.touched = !refill(client, limited_copies);
+        if (client.touched) touched_.push_back(&client);
     }
+    touched_.erase(touched_.begin() + static_cast<std::ptrdiff_t>(waiting), touched_.begin() + static_cast<std::ptrdiff_t>(count));
+}
+
+// Until the backlog is empty or a token will tell of room. False: the client reads while we write, and the next round carries on.
+bool Server::refill(Client& client, std::size_t& limited_copies) {
+    for (unsigned tries = 0; !client.backlog->empty() && !client.space_wanted && !client.closing; ++tries) {
+        if (tries == kSpaceTries) return false;
+        client.space_wanted = !client.put_off && client.events->want_space();
+        if (client.space_wanted) break;
+        const std::size_t copied = move_backlog(client);
+        if (client.conn.limited) limited_copies += copied;
+        publish_link(client);
+    }
+    return true;
 }
 
 void Server::reply(ConnId conn, std::uint64_t number, std::span<const ByteView> pieces) {

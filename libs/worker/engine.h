@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "libs/base/alike_events.h"
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/base/result.h"
@@ -49,6 +50,8 @@ public:
     // At most kEventMax bytes. What is longer has to be sent in parts that the client library puts together, or be refused to whoever
     // asks for it: a longer reply or event costs this client its connection, although it has done nothing.
     virtual void event(ConnId conn, std::uint16_t type, std::span<const ByteView> pieces) = 0;
+    // For AlikeEvents. Without it, each client that is behind gets a copy of its own.
+    virtual void set_alike(Alike) {}
     // What only the daemon can do, in order with what is submitted and never lost; of the worker that serves cfg only
     // (cfg::Operation), others are cut off. `text`: at most feed::text_max_of() bytes, the rest is dropped.
     virtual void operate(std::uint32_t what, std::uint64_t number, std::string_view text) = 0;

@@ -39,6 +39,7 @@ private:
     void sync_done(std::uint32_t service, std::uint64_t round) override;
     void reply(ConnId conn, std::uint64_t request, std::span<const ByteView> pieces) override;
     void event(ConnId conn, std::uint16_t type, std::span<const ByteView> pieces) override;
+    void set_alike(Alike alike) override;
     void operate(std::uint32_t what, std::uint64_t number, std::string_view text) override { uplink_.operation(what, number, text); }
     void close(ConnId conn, Close why) override;
     void changed() override;
@@ -119,6 +120,7 @@ private:
     std::vector<control::Message> told_early_;
     Bytes frame_bytes_, engine_bytes_;
     bool serving_ = false, repeating_ = false;
+    bool fans_out_ = false;   // the engine is giving alike events
 
     bool stopping_ = false;
     bool status_dirty_ = true;

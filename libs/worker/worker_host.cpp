@@ -66,6 +66,13 @@ void Worker::reply(ConnId conn, std::uint64_t request, std::span<const ByteView>
 void Worker::event(ConnId conn, std::uint16_t type, std::span<const ByteView> pieces) {
     MOTET_ASSERT(promise_ != Promise::request, "a pure request causes an event");
     clients_.event(conn, type, cause_, pieces);
+    // To fill the rings of thousands of readers takes seconds, and is no hang.
+    if (fans_out_ && resumable()) started_.journal->beat(true);
+}
+
+void Worker::set_alike(Alike alike) {
+    fans_out_ = alike != Alike::no;
+    clients_.set_alike(alike);
 }
 
 // While the journal is repeated the supervisor has heard it from the predecessor.

@@ -25,8 +25,8 @@ BY_HAND = """
     libs/metrics/recorder.cpp libs/metrics/status_page.cpp libs/metrics/status_page.h libs/metrics/value_area.h libs/metrics/values.h
     libs/ring/layout.h libs/ring/state_page.h libs/sandbox/room.h libs/spool/record.h libs/spool/spool.cpp libs/spool/spool.h
     libs/status/kinds.h libs/status/membership.h libs/status/services.h libs/status/supervisor.h
-    libs/ipc/backlog.h libs/ipc/overflow.cpp libs/ipc/overflow.h libs/quorum/rule.h libs/wire/leases.cpp libs/wire/leases.h
-    libs/worker/journal.cpp libs/worker/journal.h libs/worker/resume.cpp supervisor/upgrade/take_over.cpp
+    libs/ipc/backlog.h libs/ipc/event_pool.h libs/ipc/overflow.cpp libs/ipc/overflow.h libs/quorum/rule.h libs/wire/leases.cpp
+    libs/wire/leases.h libs/worker/journal.cpp libs/worker/journal.h libs/worker/resume.cpp supervisor/upgrade/take_over.cpp
     workers/confdb/cfg_output.h workers/confdb/pages.cpp workers/confdb/reload/trying.cpp
 """.split()
 WORD = re.compile(r'//.*|/\*[\s\S]*?\*/|#include.*|("(?:\\.|[^"\\\n])*"|\w+|\S)')

@@ -13,6 +13,7 @@ public:
         if (!grants_.holds_back(conn, request, pieces)) host_.reply(conn, request, pieces);
     }
     void event(ConnId conn, std::uint16_t type, std::span<const ByteView> pieces) override { host_.event(conn, type, pieces); }
+    void set_alike(Alike alike) override { host_.set_alike(alike); }
     void changed() override { host_.changed(); }
     void close(ConnId conn, Close why) override {
         host_.close(conn, why == Close::orderly ? worker::Close::orderly : worker::Close::violation);

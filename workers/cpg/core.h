@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "libs/base/alike_events.h"
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
@@ -29,6 +30,7 @@ public:
     virtual void sync_done(Round round) = 0;
     virtual void reply(ConnId conn, std::uint64_t request, std::span<const ByteView> pieces) = 0;
     virtual void event(ConnId conn, wire::cpg_client::Event type, std::span<const ByteView> pieces) = 0;
+    virtual void set_alike(Alike) {}  // for AlikeEvents
     // The client broke the protocol, or its request was `finalize` (after the reply): close it. on_disconnect() follows, but
     // not from inside this call; nor may any other call of Output enter the core again.
     enum class Close { violation, orderly };

@@ -100,7 +100,7 @@ void State::tell(std::span<const ConnId> listeners, const Group& group, std::spa
     const client::ConfchgEvent event{client_name(group.name), static_cast<std::uint32_t>(group.members.size()),
                                      static_cast<std::uint32_t>(left.size()), static_cast<std::uint32_t>(joined.size())};
     const std::array<ByteView, 2> pieces{bytes_of(event), buffer_};
-    for (const ConnId conn : listeners) out.event(conn, client::Event::confchg, pieces);
+    tell_all(listeners, client::Event::confchg, pieces, out);
 }
 
 // The last announced ring, with its own members.

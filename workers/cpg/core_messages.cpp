@@ -54,18 +54,15 @@ void State::deliver(const Group& group, const Member& sender, ByteView payload, 
         const client::DeliverEvent event{client_name(group.name), sender.node, sender.pid,
                                          static_cast<std::uint32_t>(payload.size())};
         const std::array<ByteView, 2> pieces{bytes_of(event), payload};
-        for (const ConnId conn : group.listeners) out.event(conn, client::Event::deliver, pieces);
-        return;
+        return tell_all(group.listeners, client::Event::deliver, pieces, out);
     }
-    for (const ConnId conn : group.listeners) {
-        client::DeliverPartEvent event{
-            client_name(group.name), sender.node, sender.pid, static_cast<std::uint32_t>(payload.size()), 0, 0};
-        for (std::size_t at = 0; at < payload.size(); at += event.length) {
-            event.offset = static_cast<std::uint32_t>(at);
-            event.length = static_cast<std::uint32_t>(std::min<std::size_t>(client::kAtomicMax, payload.size() - at));
-            const std::array<ByteView, 2> pieces{bytes_of(event), payload.subspan(at, event.length)};
-            out.event(conn, client::Event::deliver_part, pieces);
-        }
+    client::DeliverPartEvent event{
+        client_name(group.name), sender.node, sender.pid, static_cast<std::uint32_t>(payload.size()), 0, 0};
+    for (std::size_t at = 0; at < payload.size(); at += event.length) {
+        event.offset = static_cast<std::uint32_t>(at);
+        event.length = static_cast<std::uint32_t>(std::min<std::size_t>(client::kAtomicMax, payload.size() - at));
+        const std::array<ByteView, 2> pieces{bytes_of(event), payload.subspan(at, event.length)};
+        tell_all(group.listeners, client::Event::deliver_part, pieces, out);
     }
 }
 

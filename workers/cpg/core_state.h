@@ -268,4 +268,9 @@ ByteView bytes_of(const T& value) {
 }
 wire::cpg_client::Name client_name(const GroupName& name);
 
+inline void tell_all(std::span<const ConnId> listeners, wire::cpg_client::Event type, std::span<const ByteView> pieces, Output& out) {
+    const AlikeEvents alike(out, listeners.size() > 1 ? Alike::wholly : Alike::no);
+    for (const ConnId conn : listeners) out.event(conn, type, pieces);
+}
+
 }  // namespace motet::cpg

@@ -50,6 +50,7 @@ private:
         host_.reply(conn, request, pieces);
     }
     void event(ConnId conn, wire::cpg_client::Event type, std::span<const ByteView> pieces) override;
+    void set_alike(Alike alike) override { host_.set_alike(alike); }
     void close(ConnId conn, Close why) override;
     void lock_abandoned(std::string_view queue) override { abandoned(queue) = clock_(); }
     Duration since_lock_abandoned(std::string_view queue) override { return clock_() - abandoned(queue); }

@@ -131,6 +131,7 @@ void Cmap::on_key(const KeyChange& change) {
     // Made again by a 1.x client with the value it had: nothing has changed for us.
     if (change.before != nullptr && change.after != nullptr && *change.before == *change.after) return;
     const std::uint32_t event = change.after == nullptr ? kDelete : change.before == nullptr ? kAdd : kModify;
+    const AlikeEvents alike(out_, Alike::but_for_first_piece);
     if (const auto exact = exact_.find(change.flat); exact != exact_.end()) {
         for (const Track& track : exact->second)
             if ((track.events & event) != 0) tell(track, event, change.flat, change.after, change.before);

@@ -49,6 +49,7 @@ void Objects::tell_one(const Track& track, const Object& subject, const Object* 
 void Objects::tell(const Object* from, bool own_level, const Object& subject, Event type, std::uint32_t kind, std::string_view key,
                    std::string_view value) {
     if (tracks_.empty()) return;
+    const AlikeEvents alike(out_, Alike::but_for_first_piece);
     for (const Object* at = from; at != nullptr; at = at->parent()) {
         if (const auto found = tracks_.find(at->id()); found != tracks_.end()) {
             for (const Track& track : found->second)

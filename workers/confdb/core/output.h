@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "libs/base/alike_events.h"
 #include "libs/base/bytes.h"
 
 namespace motet::confdb {
@@ -17,6 +18,7 @@ public:
     virtual ~Output() = default;
     virtual void reply(ConnId conn, std::uint64_t request, std::span<const ByteView> pieces) = 0;
     virtual void event(ConnId conn, std::uint16_t type, std::span<const ByteView> pieces) = 0;
+    virtual void set_alike(Alike) {}  // for AlikeEvents
     // A key has changed: what clients keep of earlier replies is void. Called before the notices of the change.
     virtual void changed() {}
     // The client broke the protocol, or its request was `finalize` (after the reply). It is not heard any more; its

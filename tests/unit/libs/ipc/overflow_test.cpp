@@ -44,12 +44,14 @@ struct OverflowTest : testing::Test {
         in.pop();
     }
     int fd = -1;
+    EventPool::Account account;
     ring::Segment page;
 };
 
 TEST_F(OverflowTest, ItemsOfAllSizesComeBackInOrderAcrossTheBordersOfChunks) {
     Overflow overflow = map();
-    Backlog backlog(overflow, 1, page.page());
+    EventPool pool(overflow);
+    Backlog backlog(pool, account, 1, page.page());
     const std::size_t sizes[] = {0, 1, 15, 16, 17, 65500, 65536, 200'000, 1'048'560, 3};
     std::uint64_t cause = 0;
     for (const std::size_t size : sizes) ASSERT_TRUE(append(backlog, ++cause, size));
@@ -62,7 +64,8 @@ TEST_F(OverflowTest, ItemsOfAllSizesComeBackInOrderAcrossTheBordersOfChunks) {
 TEST_F(OverflowTest, ASuccessorFindsWhatWasNotSettled) {
     {
         Overflow overflow = map();
-        Backlog backlog(overflow, 1, page.page());
+        EventPool pool(overflow);
+        Backlog backlog(pool, account, 1, page.page());
         for (std::uint64_t cause = 1; cause <= 10; ++cause) ASSERT_TRUE(append(backlog, cause, 30'000));
         backlog.pop();
         backlog.pop();
@@ -70,7 +73,8 @@ TEST_F(OverflowTest, ASuccessorFindsWhatWasNotSettled) {
         backlog.pop();   // and dies before it is published
     }
     Overflow overflow = map();
-    Backlog backlog(overflow, 1, page.page());
+    EventPool pool(overflow);
+    Backlog backlog(pool, account, 1, page.page());
     ASSERT_TRUE(backlog.intact());
     EXPECT_EQ(backlog.last_key(), (EventKey{{10, 1}, 2}));
     for (std::uint64_t cause = 3; cause <= 10; ++cause) expect_front(backlog, cause, 30'000);
@@ -83,14 +87,16 @@ TEST_F(OverflowTest, ASuccessorFindsWhatWasNotSettled) {
 TEST_F(OverflowTest, ChunksOfNobodyAndOfItemsThatNeverCountedAreFreed) {
     {
         Overflow overflow = map();
-        Backlog backlog(overflow, 1, page.page());
+        EventPool pool(overflow);
+        Backlog backlog(pool, account, 1, page.page());
         ASSERT_TRUE(append(backlog, 1, 100));
         Overflow::Chunk chunk;
         ASSERT_TRUE(overflow.allocate(1, 1, chunk));    // for an item whose end was never stored
         for (std::uint64_t i = 0; i < 100; ++i) ASSERT_TRUE(overflow.allocate(99, i, chunk));   // of a connection that has gone
     }
     Overflow overflow = map();
-    Backlog backlog(overflow, 1, page.page());
+    EventPool pool(overflow);
+    Backlog backlog(pool, account, 1, page.page());
     EXPECT_TRUE(backlog.intact());
     overflow.free_unclaimed();
     Overflow::Chunk chunk;
@@ -105,10 +111,45 @@ TEST_F(OverflowTest, AStreamThatCannotBeReadIsNotFollowed) {
         page.page()->backlog_head.store(head);
         page.page()->backlog_tail.store(tail);
         Overflow overflow = map();
-        Backlog backlog(overflow, 1, page.page());
+        EventPool pool(overflow);
+        Backlog backlog(pool, account, 1, page.page());
         EXPECT_FALSE(backlog.intact());
         EXPECT_TRUE(backlog.empty());
     }
+}
+
+TEST_F(OverflowTest, ASuccessorKeepsABodyThatItsFirstBacklogNeedsNoMore) {
+    const Bytes bytes(1'000'000, 7);
+    const ByteView piece = bytes;
+    EventPool::Body body;
+    {
+        Overflow overflow = map();
+        EventPool pool(overflow);
+        for (int i = 0; i < 20; ++i) body = pool.store(account, {&piece, 1}, bytes.size()).value_or(body);
+        ASSERT_TRUE(Backlog(pool, account, 1, page.page()).append(3, {{7, 1}, 2}, {}, 0, body));
+    }
+    Overflow overflow = map();
+    EventPool pool(overflow);
+    ASSERT_TRUE(pool.hold(account, body));
+    pool.release(account, body);
+    Backlog backlog(pool, account, 1, page.page());
+    pool.all_taken_up();
+    EXPECT_EQ(pool.bytes(), bytes.size() + Backlog::cost_beside_body(0));
+    expect_front(backlog, 7, bytes.size());
+    backlog.settle();
+    EXPECT_EQ(pool.bytes(), 0u);
+}
+
+TEST_F(OverflowTest, BodiesThatCannotBeAreRefusedAndGapsGrowTogether) {
+    Overflow overflow = map();
+    EventPool pool(overflow);
+    const EventPool::Body bodies[] = {{1024, 1000}, {0, 1024}, {2032, 5}};
+    for (const EventPool::Body body : bodies) ASSERT_TRUE(pool.hold(account, body));
+    for (const EventPool::Body body : {EventPool::Body{1024, 999}, {1040, 16}, {4097, 16}, {4096, 0}, {4096, UINT32_MAX}, {Overflow::kBodies, 16}})
+        EXPECT_FALSE(pool.hold(account, body)) << body.offset;
+    for (const EventPool::Body body : bodies) pool.release(account, body);
+    EXPECT_EQ(account.bytes, 0u);
+    EXPECT_TRUE(pool.hold(account, {0, Overflow::kBodies}));
 }
 
 // The server: a client that reads nothing, a server that dies, another that goes on.

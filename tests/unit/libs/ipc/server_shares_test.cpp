@@ -172,6 +172,90 @@ TEST_F(Shares, OneInputCausesABoundedNumberOfEventsForAUser) {
     EXPECT_FALSE(admin.cut());
 }
 
+class Crowd : public Shares {
+protected:
+    static constexpr std::size_t kPart = kRing / 4;
+
+    // The first piece names the reader, and the second has the cause in every byte.
+    void tell_all(std::uint64_t cause, std::size_t length = kPart) {
+        const Bytes bytes(length, static_cast<std::uint8_t>(cause));
+        const AlikeEvents alike(*server, Alike::but_for_first_piece);
+        for (const ScriptedClient& client : clients) {
+            const auto name = static_cast<std::uint8_t>(client.id());
+            const std::array<ByteView, 2> pieces{ByteView(&name, 1), bytes};
+            server->event(client.id(), 1, cause, pieces);
+        }
+    }
+    static std::size_t read(ScriptedClient& client) {
+        std::size_t count = 0;
+        for (ring::Record record; client.events->next(record) == ring::Pull::record; ++count) {
+            EXPECT_EQ(record.payload[0], client.id());
+            EXPECT_EQ(std::ranges::count(record.payload.subspan(1), static_cast<std::uint8_t>(record.id)), kPart);
+        }
+        client.read_events();
+        return count;
+    }
+    void expect_all_to_get(std::size_t each) {
+        std::size_t got = 0;
+        for (int i = 0; i < 1000 && got < each * clients.size(); ++i) {
+            round();
+            for (ScriptedClient& client : clients) got += read(client);
+        }
+        EXPECT_EQ(got, each * clients.size());
+        EXPECT_TRUE(service.closed.empty());
+        EXPECT_EQ(server->backlog_bytes(), 0U);
+    }
+};
+
+TEST_F(Crowd, AnEventIsStoredOnceHoweverManyWaitForIt) {
+    start({.backlog_total = 20 * kPart});
+    for (int i = 0; i < 24; ++i) add(i % 2 == 0);
+    for (std::uint64_t cause = 1; cause <= 16; ++cause) tell_all(cause);
+    expect_all_to_get(16);
+}
+
+TEST_F(Crowd, ABodyThatAClientGetsForEachOfItsTracksCountsOnce) {
+    start({.backlog_per_client = 2 * kPart});
+    add(true);
+    const Bytes bytes(kPart, 1);
+    const std::array<ByteView, 2> pieces{ByteView(bytes).first(1), bytes};
+    server->set_alike(Alike::but_for_first_piece);
+    for (int i = 0; i < 100; ++i) server->event(1, 1, 1, pieces);
+    server->set_alike(Alike::no);
+    expect_all_to_get(100);
+}
+
+TEST_F(Crowd, LimitedClientsGetTheirCopiesOverSeveralRoundsAndAdminsAtOnce) {
+    start({.limited_copies = 2 * kPart});
+    for (int i = 0; i < 10; ++i) add(i != 9);
+    tell_all(1);
+    server->publish();
+    EXPECT_EQ(read(clients.back()), 1U);
+    EXPECT_EQ(read(clients[8]), 0U);
+    settle();
+    for (std::size_t i = 0; i < 9; ++i) EXPECT_EQ(read(clients[i]), 1U) << i;
+}
+
+TEST_F(Crowd, OfThoseThatShareEventsTheOneThatReadsNothingGoes) {
+    start({.backlog_total = 20 * kPart});
+    for (int i = 0; i < 5; ++i) add(false);
+    for (std::uint64_t cause = 1; cause <= 40; ++cause) {
+        tell_all(cause);
+        round();
+        for (std::size_t i = 1; cause % 4 == 0 && i < clients.size(); ++i) read(clients[i]);
+    }
+    EXPECT_EQ(service.closed, std::vector<ConnId>{1});
+}
+
+TEST_F(Crowd, ManyShortBacklogsHoldAllGroupsBeforeThePoolIsFull) {
+    start({.backlog_total = 1U << 20});
+    for (int i = 0; i < 20; ++i) add(false);
+    for (std::uint64_t cause = 1; server->backlog_bytes() < 800'000; ++cause) tell_all(cause, 100);
+    ++clients[0].page().events_taken;
+    round();
+    EXPECT_TRUE(server->far_behind());
+}
+
 TEST_F(Shares, AdminsHaveEveryOtherFirstTurn) {
     for (int i = 0; i < 20; ++i) add(i != 10);
     std::size_t first = 0;

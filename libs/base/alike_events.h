@@ -1,0 +1,26 @@
+// How a service tells its frame that several clients are about to get the same bytes, so that those are stored once.
+#pragma once
+#include <cstdint>
+
+namespace motet {
+
+enum class Alike : std::uint8_t { no, wholly, but_for_first_piece };
+
+// For as long as it lives, all events that are given to `out` are alike in that way.
+template <class Output>
+class AlikeEvents {
+public:
+    AlikeEvents(Output& out, Alike alike) : out_(alike == Alike::no ? nullptr : &out) {
+        if (out_ != nullptr) out_->set_alike(alike);
+    }
+    AlikeEvents(const AlikeEvents&) = delete;
+    AlikeEvents& operator=(const AlikeEvents&) = delete;
+    ~AlikeEvents() {
+        if (out_ != nullptr) out_->set_alike(Alike::no);
+    }
+
+private:
+    Output* out_;
+};
+
+}  // namespace motet
