@@ -161,8 +161,9 @@ void add_early_warnings(const Supervisor& supervisor, const Membership& ring, bo
                                                      timeout, duration(kPmxcfsTimeoutMs))});
     if (const std::int64_t slew = ring.slew_ppm.value_or(0) / 1000; slew != 0)
         out.push_back(
-            {"clock-slewed", formatted("the machine's counter runs {} % {}, so a node that is cut off may keep quorum for too long",
-                                       tenths(std::abs(slew)), slew < 0 ? "fast" : "slow")});
+            {"clock-slewed",
+             formatted("the machine's counter runs {} % {}, so a node that is cut off may keep quorum for too long",
+                       tenths(std::abs(slew)), slew < 0 ? "fast" : "slow")});
     add_of_lost(ring, out);
     const auto add_miss = [&](const std::optional<Membership::NearMiss>& miss, TroubleName name, const char* what) {
         if (miss)

@@ -32,7 +32,9 @@ public:
 
     Overflow& overflow() const { return overflow_; }
     std::size_t bytes() const { return bytes_; }
-    static constexpr std::uint32_t cost_of(std::size_t length) { return static_cast<std::uint32_t>((length + 15) / 16 * 16); }
+    static constexpr std::uint32_t cost_of(std::size_t length) {
+        return static_cast<std::uint32_t>((length + 15) / 16 * 16);
+    }
 
     // For the bytes that a backlog has to itself.
     void charge(Account& account, std::size_t bytes) { account.bytes += bytes, bytes_ += bytes; }

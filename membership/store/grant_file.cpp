@@ -48,7 +48,8 @@ Result<GrantFile> GrantFile::open(const std::string& runtime_dir, Instant last_g
     return GrantFile(page, same_boot);
 }
 
-GrantFile::GrantFile(GrantFile&& other) noexcept : page_(std::exchange(other.page_, nullptr)), same_boot_(other.same_boot_) {}
+GrantFile::GrantFile(GrantFile&& other) noexcept
+    : page_(std::exchange(other.page_, nullptr)), same_boot_(other.same_boot_) {}
 
 GrantFile::~GrantFile() {
     if (page_ != nullptr) ::munmap(page_, sizeof(Page));

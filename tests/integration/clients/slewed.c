@@ -1,5 +1,6 @@
 /* Preloaded into a program, it slows the clocks that chrony steers by a twelfth, which is chrony's default limit. Timeouts
  * and timers last accordingly. The clocks are right at $MOTET_TEST_SLEWED, in nanoseconds of CLOCK_MONOTONIC. */
+#define _GNU_SOURCE
 #include <dlfcn.h>
 #include <poll.h>
 #include <stdint.h>

@@ -52,7 +52,7 @@ def suspended(checks: Checks) -> None:
 
 def slewed(checks: Checks) -> None:
     """With a T of 11 s, a twelfth is far more than the quarter of a second that the granter of a lease adds."""
-    with Cluster(3, start=False, extra=QUORUM, token=5000, token_coefficient=0) as cluster:
+    with Cluster(3, start=False, extra=QUORUM, token=4400) as cluster:
         *others, slow = cluster.nodes
         slewing = ["env", f"LD_PRELOAD={binary('slewed')}", f"MOTET_TEST_SLEWED={time.monotonic_ns()}"]
         slow.before = slewing
