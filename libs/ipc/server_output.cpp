@@ -112,7 +112,8 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
         body_ = pool_.store(own_, common, common_length);  // if that fails, the client gets a copy
     }
     if (!make_room(client, body_ ? Backlog::cost_beside_body(own_length) : Backlog::cost_of(length))) return;
-    if (!client.warned && bytes > limits_.paced() / 4) {
+    // Nobody is to blame for the later parts of one message.
+    if (!client.warned && client.last.count == 1 && bytes > limits_.paced() / 4) {
         client.warned = true;
         MOTET_LOG(notice,
                   "connection %llu of process %d reads its events slowly: %zu bytes are waiting; it is cut off at %zu",
