@@ -23,8 +23,7 @@ inline constexpr std::size_t kMiB = 1U << 20;
 
 // ipc.connections_max and ipc.connections_per_user_max may change these; the proportion of the first two stays.
 inline constexpr Pool kConnections{"connections to a service", 4096, 3072, 256};
-// This bounds the time that one input takes. An event counts as kEventCost and the bytes that it shares with no other.
-// Admins have no bound.
+// It bounds the time of one input. An event counts as kEventCost and the bytes that no other shares. Admins have no bound.
 inline constexpr Pool kFanOut{"events that one message or change causes", 0, 256 * kMiB, 128 * kMiB};
 inline constexpr std::size_t kEventCost = 1024;
 inline constexpr std::size_t kFanOutAssured = 20 * kMiB;  // for each user, whatever the others have had

@@ -12,6 +12,7 @@
 #include "libs/base/crash_point.h"
 #include "libs/base/log.h"
 #include "libs/ipc/server_client.h"
+#include "libs/loop/steered.h"
 
 namespace motet::ipc {
 namespace {

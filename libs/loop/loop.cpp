@@ -28,60 +28,35 @@ epoll_event event_of(std::uint64_t tag, Interest interest) {
 
 constexpr std::uint64_t kResumeTag = UINT64_MAX;
 
+// How far CLOCK_BOOTTIME is ahead of CLOCK_MONOTONIC. Both are steered alike, so that changes only in a suspend. Each resume
+// also moves the wall clock against CLOCK_MONOTONIC, which the coarse clocks show at little cost.
+Duration time_suspended() {
+    constexpr int kTriesMax = 4;
+    constexpr Duration kErrorMax = microseconds(50);
+    static constinit std::atomic<std::int64_t> suspended_ns{INT64_MIN}, measured_at{INT64_MIN};
+    const std::int64_t wall_lead = (read_clock(CLOCK_REALTIME_COARSE) - read_clock(CLOCK_MONOTONIC_COARSE)).ns;
+    for (int i = 0; i < kTriesMax && measured_at != wall_lead; ++i) {
+        const Instant before = read_clock(CLOCK_MONOTONIC), boot = read_clock(CLOCK_BOOTTIME), after = read_clock(CLOCK_MONOTONIC);
+        // A pause between the readings can only make the result too small. So the largest is kept, and no time goes back.
+        std::int64_t known = suspended_ns;
+        while (known < (boot - after).ns && !suspended_ns.compare_exchange_weak(known, (boot - after).ns)) {}
+        if (after - before <= kErrorMax) measured_at = wall_lead;
+    }
+    return {suspended_ns};
+}
+
+}  // namespace
+
 Instant read_clock(clockid_t clock) {
     timespec now{};
     clock_gettime(clock, &now);
     return {static_cast<std::int64_t>(now.tv_sec) * 1'000'000'000 + now.tv_nsec};
 }
 
-// How far CLOCK_BOOTTIME is ahead of CLOCK_MONOTONIC. Both are steered alike, so that changes only in a suspend.
-class TimeSuspended {
-public:
-    // Each resume also moves the wall clock against CLOCK_MONOTONIC, and the coarse clocks show that at little cost.
-    Duration get() {
-        const Instant wall = read_clock(CLOCK_REALTIME_COARSE);
-        const Duration wall_lead = wall - read_clock(CLOCK_MONOTONIC_COARSE);
-        if (wall_lead.ns != measured_at_wall_lead_.load() && measure()) measured_at_wall_lead_.store(wall_lead.ns);
-        return {ns_.load()};
-    }
-
-private:
-    static constexpr int kTriesMax = 4;
-    static constexpr Duration kErrorMax = microseconds(50);
-
-    // A pause between the readings makes the result too small, never too large. So the largest one is kept, and the clock
-    // never goes back. False: every try was interrupted.
-    bool measure() {
-        for (int i = 0; i < kTriesMax; ++i) {
-            const Instant before = read_clock(CLOCK_MONOTONIC);
-            const Instant boot = read_clock(CLOCK_BOOTTIME);
-            const Instant after = read_clock(CLOCK_MONOTONIC);
-            const std::int64_t found = (boot - after).ns;
-            for (std::int64_t known = ns_.load(); known < found && !ns_.compare_exchange_weak(known, found);) {
-            }
-            if (after - before <= kErrorMax) return true;
-        }
-        return false;
-    }
-
-    std::atomic<std::int64_t> ns_{INT64_MIN}, measured_at_wall_lead_{INT64_MIN};
-};
-
-constinit TimeSuspended time_suspended;
-
-}  // namespace
-
 Instant monotonic_now() {
     const Instant counter = read_clock(CLOCK_MONOTONIC_RAW);
-    return counter + time_suspended.get();
+    return counter + time_suspended();
 }
-
-Duration lead_over_monotonic() {
-    const Instant steered = read_clock(CLOCK_MONOTONIC);
-    return monotonic_now() - steered;
-}
-
-Instant coarse_now() { return read_clock(CLOCK_MONOTONIC_COARSE); }
 
 Result<Poller> Poller::create() {
     const int fd = epoll_create1(EPOLL_CLOEXEC);

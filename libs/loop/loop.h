@@ -13,14 +13,7 @@ namespace motet::loop {
 // The node's clock, without a system call. It is the machine's counter, which no program that corrects the time can steer,
 // plus the time spent suspended, so that a lease also runs out then. All processes of a machine read the same.
 Instant monotonic_now();
-// How far that clock is ahead of CLOCK_MONOTONIC. It may be behind.
-Duration lead_over_monotonic();
-// Every timer and timeout of the kernel runs on a steered clock, which may be a tenth slower than the node's. One that is
-// set to this part of a span has ended within the span.
-constexpr Duration safe_part(Duration span) { return span - span / 8; }
-// Another clock, some milliseconds behind and several times cheaper: for limits that are looked at after every message. Its
-// instants can be compared only with each other.
-Instant coarse_now();
+Instant read_clock(clockid_t clock);
 
 struct Interest {
     bool read = true;
@@ -51,7 +44,7 @@ public:
     // To be called before close() when anybody else holds the same open file: the registration would outlive it.
     void remove(int fd);
 
-    // Until something is ready or the time up to `deadline` has passed on the kernel's steered clock; see safe_part(). That
+    // Until something is ready or the time up to `deadline` has passed on the kernel's steered clock; see steered.h. That
     // time is rounded up to a millisecond, and a deadline in the past only looks. The result is valid until the next call.
     // Signals may end the wait early, and so does a step of the wall clock or the end of a suspend.
     std::span<const Ready> wait(Instant deadline);

@@ -2,8 +2,12 @@
 // the rest when one does not fit before the end, and arm/served counters instead of flags in the peer's memory.
 #include "libs/ring/ring.h"
 
+#include <sys/syscall.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 
 #include "libs/base/crash_point.h"
 #include "libs/ring/segment.h"
@@ -36,6 +40,16 @@ void store_pad(std::uint8_t* at, std::uint64_t span) {
 }
 
 }  // namespace
+
+// A system call that is to write where no page can be had fails, on every kernel; a store would end the process. The clock is one that
+// any process may ask for. Steps of kPage, because no system has smaller pages.
+bool obtain(std::uint8_t* from, std::size_t length) {
+    for (std::uint8_t *at = from, *const end = from + length; at < end;) {
+        if (syscall(SYS_clock_gettime, CLOCK_MONOTONIC, at) != 0) return false;
+        at += kPage - reinterpret_cast<std::uintptr_t>(at) % kPage;
+    }
+    return true;
+}
 
 Producer::Producer(SegmentPage* own, const SegmentPage* peer)
     : own_(own),

@@ -11,7 +11,6 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
-#include <ctime>
 #include <utility>
 
 #ifndef MFD_NOEXEC_SEAL
@@ -60,16 +59,6 @@ bool write_constants(int fd, Role role, std::uint64_t link_id, std::uint64_t cap
 int memory_file(const char* name, unsigned flags) {
     const int fd = memfd_create(name, flags | MFD_NOEXEC_SEAL);
     return fd >= 0 || errno != EINVAL ? fd : memfd_create(name, flags);  // Linux before 6.3
-}
-
-// A system call that is to write where no page can be had fails, on every kernel; a store would end the process. The clock is one that
-// any process may ask for. Steps of kPage, because no system has smaller pages.
-bool obtain(std::uint8_t* from, std::size_t length) {
-    for (std::uint8_t *at = from, *const end = from + length; at < end;) {
-        if (syscall(SYS_clock_gettime, CLOCK_MONOTONIC, at) != 0) return false;
-        at += kPage - reinterpret_cast<std::uintptr_t>(at) % kPage;
-    }
-    return true;
 }
 
 Result<SegmentFds> create_memory(std::uint64_t size) {

@@ -10,6 +10,7 @@
 
 #include "libs/base/log.h"
 #include "libs/config/keys.h"
+#include "libs/loop/steered.h"
 
 namespace motet::worker {
 namespace {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "libs/base/log.h"
+#include "libs/loop/loop.h"
 
 namespace motet {
 namespace {
@@ -14,12 +15,6 @@ namespace {
 constexpr Duration kSettle = seconds(5);
 constexpr Duration kLossLineEvery = seconds(60);
 constexpr std::size_t kLossesShown = 8, kLinkNumbers = 64;
-
-Instant time_by(clockid_t clock) {
-    timespec now{};
-    clock_gettime(clock, &now);
-    return Instant{now.tv_nsec} + seconds(now.tv_sec);
-}
 
 bool blames_links(wire::Departure reason) {
     return reason == wire::Departure::bad_links || reason == wire::Departure::missing_frames;
@@ -85,7 +80,7 @@ void EarlyWarnings::look(const node::Node& node, std::span<const transport::Link
 // CLOCK_MONOTONIC is kept at the true rate by whoever corrects the time, and stands still in a suspend like the raw clock.
 void EarlyWarnings::look_at_clock() {
     const bool known = slew_.lasting_ppm() != 0;
-    slew_.on_clocks(time_by(CLOCK_MONOTONIC), time_by(CLOCK_MONOTONIC_RAW));
+    slew_.on_clocks(loop::read_clock(CLOCK_MONOTONIC), loop::read_clock(CLOCK_MONOTONIC_RAW));
     if (!known && slew_.lasting_ppm() != 0)
         MOTET_LOG(
             warning,

@@ -10,7 +10,7 @@
 #include "libs/base/archive.h"
 #include "libs/base/log.h"
 #include "libs/config/keys.h"
-#include "libs/loop/loop.h"
+#include "libs/loop/steered.h"
 
 namespace motet::sam {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "libs/base/log.h"
-#include "libs/loop/loop.h"
+#include "libs/loop/steered.h"
 #include "libs/wire/service.h"
 #include "libs/worker/engine.h"
 

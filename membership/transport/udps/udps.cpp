@@ -8,7 +8,7 @@
 #include <cstring>
 
 #include "libs/base/log.h"
-#include "libs/loop/loop.h"
+#include "libs/loop/steered.h"
 #include "membership/transport/common/watch.h"
 #include "membership/transport/configs.h"
 #include "membership/transport/sealed/incarnation.h"

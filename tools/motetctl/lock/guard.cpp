@@ -10,6 +10,7 @@
 #include <ctime>
 
 #include "libs/base/text.h"
+#include "libs/loop/steered.h"
 #include "tools/motetctl/lock/descendants.h"
 
 namespace motet::ctl::lock {
@@ -42,11 +43,10 @@ public:
     // Returns when to call it again.
     Instant put_off() const {
         // The timer is absolute and its clock is read first, so that a pause in here cannot delay it.
-        timespec steered{};
-        clock_gettime(CLOCK_BOOTTIME, &steered);
+        const Instant steered = loop::read_clock(CLOCK_BOOTTIME);
         const Instant now = loop::monotonic_now();
         const Duration left = std::max(at_ - now, Duration{});
-        const std::int64_t ns = (seconds(steered.tv_sec) + Duration{steered.tv_nsec} + loop::safe_part(left)).ns;
+        const std::int64_t ns = (steered + loop::safe_part(left)).ns;
         arm({.it_interval = {}, .it_value = {ns / 1'000'000'000, ns % 1'000'000'000}});
         return now + left / 2;
     }

@@ -1,4 +1,5 @@
 // The server and honest clients: requests, events, replies, wake-ups, flow control, the end of a link.
+#include "libs/loop/steered.h"
 #include "tests/unit/libs/ipc/scripted_client.h"
 
 #include <fcntl.h>
