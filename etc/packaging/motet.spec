@@ -5,6 +5,7 @@
 %global documents %{_datadir}/doc/motet
 %global unit %{_prefix}/lib/systemd/system/corosync.service
 %global adds_rule %{_localstatedir}/lib/rpm-state/motet-adds-rule
+%global after_clear_text %{_localstatedir}/lib/rpm-state/motet-after-clear-text
 %global was_enabled %{_localstatedir}/lib/rpm-state/motet-was-enabled
 
 # For a distribution whose own compiler builds the packages: rpmbuild --with shared_runtime
@@ -96,7 +97,7 @@ cp "$(ls %{_datadir}/licenses/yaml-cpp*/LICENSE %{_datadir}/doc/libyaml-cpp-dev/
 sed 's|/var/log/corosync/|/var/log/cluster/|' etc/packaging/logrotate/corosync >%{buildroot}%{_sysconfdir}/logrotate.d/corosync
 # rpm puts a script's file behind its body. So each body is a function, which the file calls.
 { cat etc/packaging/unused-key.sh; echo refuse_over_0_8; echo 'body "$@"'; } >pre.sh
-{ cat etc/packaging/two-rules.sh; echo 'body "$@"'; } >posttrans.sh
+{ cat etc/packaging/two-rules.sh etc/packaging/unused-key.sh; echo 'body "$@"'; } >posttrans.sh
 mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/uidgid.d
 
 %check
@@ -105,8 +106,8 @@ mkdir -p %{buildroot}%{_sysconfdir}/motet %{buildroot}%{_sysconfdir}/corosync/ui
 %pre -f pre.sh
 body() {
     [ -e %{_sysconfdir}/logrotate.d/corosync ] || { mkdir -p %{_localstatedir}/lib/rpm-state && touch %{adds_rule}; } || :
-    if [ "$1" = 1 ] && [ -e %{_sbindir}/corosync ] && ! grep -q enforce_encryption %{_sbindir}/corosync && has_unused_key; then
-        say_unused_key "only then restart it"
+    if [ "$1" = 1 ] && [ -e %{_sbindir}/corosync ] && ! grep -q enforce_encryption %{_sbindir}/corosync; then
+        mkdir -p %{_localstatedir}/lib/rpm-state && touch %{after_clear_text} || :
     fi
     # In an exchange rpm erases Corosync after this package is installed, and that disables the unit, whose name both share.
     rm -f %{was_enabled}
@@ -125,7 +126,10 @@ body() {
         # The rule of 0.8 compressed a day late, and this one would overwrite that day.
         gzip $log.1 || :
     fi
-    rm -f %{adds_rule}
+    if [ -e %{after_clear_text} ] && has_unused_key %{_libexecdir}/motet/engine/motet-config; then
+        say_unused_key "only then restart it"
+    fi
+    rm -f %{adds_rule} %{after_clear_text}
     [ ! -e %{was_enabled} ] || systemctl enable corosync.service >/dev/null 2>&1 || :
     rm -f %{was_enabled}
 }

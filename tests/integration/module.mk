@@ -81,6 +81,7 @@ cluster_scripts = \
 	tests/integration/administration/conversion.py \
 	tests/integration/security/report_values.py \
 	tests/integration/security/silent_file.py \
+	tests/integration/security/unused_key_scripts.py \
 	tests/integration/quorum/quorum_options.py \
 	tests/integration/quorum/reasons.py \
 	tests/integration/quorum/reachability.py \
