@@ -114,10 +114,11 @@ totem:
   #miss_count_const: 5
   # Time between two measurements of the path's largest packet. [s]
   #knet_pmtud_interval: 30
-  # Fixed packet size; less than 576 with IPv4 or 1280 with IPv6 counts as that, and 0 measures it. [0 to
-  # 65536 bytes]
+  # Upper bound of the packet size, which knet then does not measure; less than 576 with IPv4 or 1280 with
+  # IPv6 counts as that, and 0 is no bound. [0 to 65536 bytes]
   #knet_mtu: 0
-  # Compression of the traffic. [none|zlib|lz4|lz4hc|lzo2|lzma|bzip2|zstd]
+  # Compression of what this node sends; nodes may differ. With zstd it sends lz4, because zstd crashes a
+  # Corosync that is set to another model. [none|zlib|lz4|lz4hc|lzo2|lzma|bzip2|zstd]
   #knet_compression_model: none
   # Packets below this size are not compressed; 0 stands for 100. [bytes]
   #knet_compression_threshold: 0

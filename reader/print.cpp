@@ -149,7 +149,8 @@ std::string roff(std::string_view text) {
 
 constexpr const char* kHowKeysChange =
     "A key changes at a reload, unless its entry says otherwise. A reload stores a key that \\fItakes effect after a restart\\fR.\n"
-    "It leaves a key that \\fIchanges at a restart only\\fR as it is, and says so.\n";
+    "It leaves a key that \\fIchanges at a restart only\\fR as it is, and says so.\n"
+    "A reload is refused if a node that restarts with the file would not work with the other nodes, as with another \\fBtransport\\fR.\n";
 
 std::string changes(config::Reload reload) {
     switch (reload) {

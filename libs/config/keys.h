@@ -16,8 +16,8 @@ enum class Type : std::uint8_t { text, word, u8, u16, u32, u64, i32 };
 enum class Reload : std::uint8_t {
     live,     // at reload and at a write through cmap
     reload,   // at reload
-    never,    // a change is refused with a notice
-    restart,  // stored, in force after a restart
+    never,    // a reload leaves it as it is, with a notice
+    restart,  // stored, in force after a restart. meeting.h knows which keys of these two kinds part a ring.
     none,     // no effect, ever
 };
 
@@ -127,8 +127,8 @@ inline constexpr Key kKeys[] = {
     {kTotem, "max_messages", u32, "messages", 1, 16382, "17", L, kZeroUnset | kForAdmins | kShownInForce, "Messages one node may send at one visit of the token."},
     {kTotem, "miss_count_const", u32, "visits", 1, kU32, "5", L, kZeroUnset | kForAdmins | kShownInForce, "Visits of the token before a missing message is asked for. Unset: 2 in a ring of Motet nodes only."},
     {kTotem, "knet_pmtud_interval", u32, "s", 0, kU32, "30", L, kZeroUnset | kKnetOnly | kUdpsToo | kForAdmins | kShownInForce, "Time between two measurements of the path's largest packet."},
-    {kTotem, "knet_mtu", u32, "bytes", 0, 65536, "0", L, kKnetOnly | kUdpsToo | kForAdmins | kShownInForce, "Fixed packet size; less than 576 with IPv4 or 1280 with IPv6 counts as that, and 0 measures it."},
-    {kTotem, "knet_compression_model", word, "none zlib lz4 lz4hc lzo2 lzma bzip2 zstd", 0, 0, "none", S, kKnetOnly | kShownInForce, "Compression of the traffic."},
+    {kTotem, "knet_mtu", u32, "bytes", 0, 65536, "0", L, kKnetOnly | kUdpsToo | kForAdmins | kShownInForce, "Upper bound of the packet size, which knet then does not measure; less than 576 with IPv4 or 1280 with IPv6 counts as that, and 0 is no bound."},
+    {kTotem, "knet_compression_model", word, "none zlib lz4 lz4hc lzo2 lzma bzip2 zstd", 0, 0, "none", S, kKnetOnly | kShownInForce, "Compression of what this node sends; nodes may differ. With zstd it sends lz4, because zstd crashes a Corosync that is set to another model."},
     {kTotem, "knet_compression_threshold", u32, "bytes", 0, kU32, "0", S, kKnetOnly | kShownInForce, "Packets below this size are not compressed; 0 stands for 100."},
     {kTotem, "knet_compression_level", i32, "", 0, kI32, "0", S, kKnetOnly | kShownInForce, "Effort of the compression, as its model counts it."},
     {kTotem, "block_unlisted_ips", word, kYesNo, 0, 0, "yes", L, kLenient | kShownInForce, "Whether packets from addresses outside the nodelist are dropped."},
