@@ -306,6 +306,7 @@ void Node::own_next(totem::Tag tag) {
 
 void Node::transitional(RingId ring, std::span<const NodeId> members, std::span<const NodeId> left) {
     note({Event::Kind::transitional, ring, {members.begin(), members.end()}, {left.begin(), left.end()}, {}});
+    lost_members_ = !left.empty();
     sync_.transitional(ring, members, *this);
 }
 
@@ -313,7 +314,7 @@ void Node::regular(RingId ring, std::span<const NodeId> members, std::span<const
     note({Event::Kind::regular, ring, {members.begin(), members.end()}, {}, {joined.begin(), joined.end()}});
     if (members.size() > 1) first_ = false;
     if (is<Withdrawn>()) state_ = Member();
-    if (ring_size_ > 1 && members.size() == 1) doubt_disk(ring);
+    if (lost_members_) doubt_disk(ring, members);
     ring_monitor_.ring_begins(std::exchange(ring_size_, members.size()) == members.size() && joined.empty(), now_);
     leases_.ring_formed(joined);
     processing_ = kNobody;

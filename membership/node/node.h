@@ -113,8 +113,9 @@ public:
     void on_quorum_state(const wire::QuorumState& state, Instant now);
     // The votes of nodes that keep the quorum of this one, as its worker counts; 0: those that the file asks for.
     void on_votes_needed(quorum::Threshold needed) { heartbeats_.on_votes_needed(needed); }
-    void set_under_sbd(bool is) { under_sbd_ = is; }
-    // As in wire::LeaseTable. While it is not 0, the disk is to be tried with a write.
+    void set_under_sbd(bool is, Instant now);
+    bool under_sbd() const { return under_sbd_; }
+    // As in wire::LeaseTable, but also without sbd, which may come later. While it is not 0, the disk is to be tried with a write.
     std::uint64_t disk_doubted_since() const { return disk_doubted_since_; }
     void on_disk_written(Instant now);
     // The ring sequence that this node's disk has. Returns whether enough disks have that of the present ring.
@@ -193,7 +194,7 @@ private:
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
     bool trusts_stranger(NodeId node) override { return heartbeats_.detector(now_).trusts_stranger(node); }
     bool steps_aside(std::span<const NodeId> suspects) override;
-    bool leaves_for_missing_frames() override { return depart(wire::Departure::missing_frames); }
+    void leaves_for_missing_frames() override { depart(wire::Departure::missing_frames); }
     void lease_table(const wire::LeaseTable& table) override;
     void granted(NodeId to, Instant until) override { transport_.store_grant(to, until); }
 
@@ -209,7 +210,7 @@ private:
     // node_leases.cpp
     void on_heartbeat(ByteView frame);
     void note_kind(ByteView frame);
-    bool depart(wire::Departure reason, std::string detail = {});
+    void depart(wire::Departure reason, std::string detail = {});
     void stay_alone(Instant until, wire::Departure reason, std::string detail);
     bool ring_works() const;
     void detect_failures();
@@ -217,7 +218,7 @@ private:
     void set_members(std::span<const NodeId> members, std::span<const NodeId> considered);
     void take_quorum_state(const wire::QuorumState& state);
     void ask_witness();
-    void doubt_disk(RingId ring);
+    void doubt_disk(RingId ring, std::span<const NodeId> members);
     // rollback.cpp
     void on_rollback(std::uint64_t highest_seen);
     void begin_session();
@@ -251,6 +252,8 @@ private:
     std::size_t ring_size_ = 0;
     Instant now_{};                         // of the present call
     std::uint64_t followed_ = 0;            // Totem's changes of state that the heartbeats know of
+    std::size_t gone_ = 0;                  // members of the last ring that the one being formed lacks
+    Instant gone_at_{};                     // the last of them
     std::vector<Service*> services_;        // by id; null: nobody serves it here
     struct Holder {
         Service* service;
@@ -279,6 +282,7 @@ private:
     totem::Verdict verdict_ = totem::Verdict::none;
     std::uint64_t least_ring_seq_ = 0;      // after a rollback
     bool first_ = true;                     // no ring with others yet
+    bool lost_members_ = false;             // in the last change of the ring
     std::uint64_t disk_doubted_since_ = 0;
     bool under_sbd_ = false;
 };

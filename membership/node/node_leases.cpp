@@ -85,6 +85,11 @@ bool Node::ring_works() const {
 
 // Totem notices silence, but a link that loses most packets can keep it forming rings for ever.
 void Node::detect_failures() {
+    // The clients still take those nodes for members, and nobody fences a member.
+    if (gone_ != 0 && now_ - gone_at_ >= config_.timeout() * 3 / 2 && totem_.considered().size() > 1) {
+        depart(wire::Departure::missing_frames, "no ring has formed since it lost a member");
+        return totem_.step_aside(now_, *this);
+    }
     if (!ring_works()) {
         const detector::FailureDetector detector = heartbeats_.detector(now_);
         if (steps_aside(detector.lossy())) return totem_.step_aside(now_, *this);
@@ -94,13 +99,10 @@ void Node::detect_failures() {
         totem_.start(now_, *this);
 }
 
-// Every way out of the ring. False: the node stays, since it may, and the others would have no quorum without it.
-bool Node::depart(wire::Departure reason, std::string detail) {
-    const bool may_stay = reason == wire::Departure::bad_links || reason == wire::Departure::missing_frames;
-    if (may_stay && !heartbeats_.detector(now_).dispensable()) return false;
+// Every way out of the ring.
+void Node::depart(wire::Departure reason, std::string detail) {
     heartbeats_.depart(reason, now_);
     departure_ = {reason, std::move(detail)};
-    return true;
 }
 
 void Node::stay_alone(Instant until, wire::Departure reason, std::string detail) {
@@ -131,16 +133,21 @@ bool Node::steps_aside(std::span<const NodeId> suspects) {
     std::string unreached;
     for (const NodeId node : suspects)
         if (heartbeats_.may_hear(node) && detector.at_fault({&node, 1})) unreached += " " + std::to_string(node);
-    return !unreached.empty() && depart(wire::Departure::bad_links,
-                                        "it does not reach node" + unreached + ", and comes back when its links are good");
+    if (unreached.empty() || !detector.dispensable()) return false;
+    depart(wire::Departure::bad_links, "it does not reach node" + unreached + ", and comes back when its links are good");
+    return true;
 }
 
 void Node::follow_totem() {
     const bool counted = totem_.state() == totem::State::operational && sync_.complete();
     // A ring that merges in vain again and again stands only for moments, too short for a round.
     if (leases_.set_counted(counted) && counted && leases_.quorate()) heartbeats_.tell_non_members();
-    if (std::exchange(followed_, totem_.changes()) == totem_.changes() || without_leases()) return;
-    set_members(totem_.live_members(), totem_.considered());
+    if (std::exchange(followed_, totem_.changes()) == totem_.changes()) return;
+    const std::vector<NodeId> live = totem_.live_members();
+    const auto is_gone = [&](NodeId node) { return !std::ranges::contains(live, node); };
+    const auto gone = static_cast<std::size_t>(std::ranges::count_if(totem_.members(), is_gone));
+    if (std::exchange(gone_, gone) < gone) gone_at_ = now_;
+    if (!without_leases()) set_members(live, totem_.considered());
 }
 
 void Node::set_members(std::span<const NodeId> members, std::span<const NodeId> considered) {
@@ -196,24 +203,31 @@ void Node::lease_table(const wire::LeaseTable& leases) {
     if (worker == nullptr) return take_quorum_state({.epoch = leases.epoch});
     wire::LeaseTable table = leases;
     table.outside = gossip_.ring_outside(heartbeats_.peers());
-    table.disk_doubted_since = disk_doubted_since_;
+    table.disk_doubted_since = under_sbd_ ? disk_doubted_since_ : 0;
     table.bad_links = heartbeats_.kept_out_by(now_);
     if (heartbeats_.closed()) table.device = wire::LeaseTable::Device::withheld;
     worker->lease_table(table);
 }
 
 // As long as its queries are answered, sbd learns of a lost quorum only from Pacemaker. That needs the disk, so on a node
-// that has lost its disk with its peers, the reset would come after the others have assumed it.
-void Node::doubt_disk(RingId ring) {
-    if (!under_sbd_ || config_.rule.is_majority({&config_.totem.self, 1})) return;
+// that has lost its disk with its quorum, the reset would come after the others have assumed it.
+// Members that are a quorum by themselves are about to count it, and must not be reset meanwhile.
+void Node::doubt_disk(RingId ring, std::span<const NodeId> members) {
+    if (config_.rule.is_majority(members) && config_.rule.is_quorum(members, false)) return;
     disk_doubted_since_ = ring.seq;
-    leases_.publish(now_, false);
+    if (under_sbd_) leases_.publish(now_, false);
+}
+
+void Node::set_under_sbd(bool is, Instant now) {
+    if (std::exchange(under_sbd_, is) == is || disk_doubted_since_ == 0) return;
+    now_ = now;
+    leases_.publish(now, false);
 }
 
 void Node::on_disk_written(Instant now) {
     now_ = now;
     disk_doubted_since_ = 0;
-    leases_.publish(now, false);
+    if (under_sbd_) leases_.publish(now, false);
 }
 
 void Node::take_quorum_state(const wire::QuorumState& state) {

@@ -110,10 +110,10 @@ void Reporting::tell_departures(Instant now) {
 }
 
 void Reporting::tell_of_wait(Instant now) {
-    const std::uint64_t doubted = node_.disk_doubted_since();
+    const std::uint64_t doubted = node_.under_sbd() ? node_.disk_doubted_since() : 0;
     if (doubted != 0 && now > formed_at_ + kWriteLate && std::exchange(disk_told_, doubted) != doubted)
         MOTET_LOG(error,
-                  "this node has lost all peers, and its state directory takes no write: until it does, sbd gets no answer "
+                  "this node has lost peers, and its state directory takes no write: until it does, sbd gets no answer "
                   "without a new quorum, and may reset this machine");
     const node::Node::Wait wait = node_.wait(now);
     const bool lasted = long_waits_.lasts();

@@ -93,6 +93,7 @@ private:
     bool may_number(const SortQueue& store, std::uint32_t seq, std::uint32_t allowed) const;
     std::uint32_t send_new(wire::Token& token, std::uint32_t allowed);
     void set_aru(wire::Token& token) const;
+    void count_stall();
     bool fails_to_receive(const wire::Token& token, std::uint32_t aru_before);
     void pass_on(wire::Token& token, bool forward);
     void send_kept_token();
@@ -221,6 +222,7 @@ private:
     Timers timers_;
     Counters counters_;
     std::uint64_t changes_ = 0, stalls_ = 0;
+    Instant stalled_at_{};
     Instant pause_stamp_{};
     Instant joins_dropped_until_{};     // after a pause of the process
     Instant store_retry_at_{};          // after a ring sequence could not be stored
@@ -263,6 +265,8 @@ private:
     std::uint32_t last_token_seq_;
     std::uint32_t last_aru_ = 0, aru_count_ = 0;
     Instant aru_moved_at_{};            // the last visit at which the ring was not waiting for a frame
+    std::uint32_t own_aru_ = 0;         // `my_aru_` at the last visit
+    Instant own_aru_moved_at_{};        // the last visit at which this node was not waiting for one
     Flow flow_;
     Congestion congestion_;
     RotationTimer rotation_timer_;

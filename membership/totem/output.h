@@ -75,8 +75,8 @@ public:
     virtual bool trusts_stranger(NodeId) { return false; }
     // These nodes have not agreed in time, or have given this one up. True: this node leaves all others instead of giving them up.
     virtual bool steps_aside(std::span<const NodeId>) { return false; }
-    // This node has missed a frame for too long. True: it leaves the others; false: the ring goes on waiting for it.
-    virtual bool leaves_for_missing_frames() { return true; }
+    // This node has missed a frame for too long, and leaves the others.
+    virtual void leaves_for_missing_frames() {}
 };
 
 }  // namespace motet::totem

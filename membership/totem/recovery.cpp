@@ -42,7 +42,7 @@ void Core::enter_recovery(wire::CommitToken& token) {
     rf_set_ = false;
     last_aru_ = ring_start_;
     rest_.on_new_ring(ring_start_);
-    aru_moved_at_ = now_;
+    aru_moved_at_ = own_aru_moved_at_ = now_;
     restart(Timer::token, config_.token);
     restart(Timer::token_retransmit, repeat_after());
 }
@@ -184,7 +184,7 @@ void Core::enter_operational() {
     regular_.reset(high_seq_ + 1);
     recovery_.reset(ring_start_ + 1);
     stable_ = last_aru_ = ring_start_;
-    aru_moved_at_ = now_;
+    aru_moved_at_ = own_aru_moved_at_ = now_;
     state_ = State::operational;
     settled_ = false;
     saved_ = false;

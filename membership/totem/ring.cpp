@@ -1,5 +1,6 @@
 // The token of an operational or recovering ring: one visit, step by step, and its timers.
 #include <algorithm>
+#include <utility>
 
 #include "libs/wire/merge_detect.h"
 #include "membership/totem/core.h"
@@ -175,15 +176,29 @@ void Core::set_aru(wire::Token& token) const {
     }
 }
 
+// The transport has to hear of it in time to try smaller packets twice, also where the token is slow.
+void Core::count_stall() {
+    const Duration waited = now_ - std::max(aru_moved_at_, stalled_at_);
+    const bool is_long = aru_count_ > 2 * miss_count() && waited >= (config_.token + config_.consensus) / 4;
+    if (aru_count_ == 0 || (aru_count_ % kStallVisits != 0 && !is_long)) return;
+    ++stalls_;
+    stalled_at_ = now_;
+}
+
 // A node accuses only itself: it has held the ring's aru down for too long. A fast token makes its visits within a second, so they
 // alone decide nothing. One that rests would need minutes for them, so they are counted as if it did not.
+// Until a ring is synchronised its clients still read the one before. So there the time alone decides, for all members at once.
 bool Core::fails_to_receive(const wire::Token& token, std::uint32_t aru_before) {
     aru_count_ = token.aru == aru_before && token.aru_addr != 0 ? aru_count_ + 1 : 0;
-    if (aru_count_ != 0 && aru_count_ % kStallVisits == 0) ++stalls_;
     if (aru_count_ == 0) aru_moved_at_ = now_;
+    count_stall();
+    if (std::exchange(own_aru_, my_aru_) != my_aru_ || my_aru_ == token.seq) own_aru_moved_at_ = now_;
     const bool rested = rest_.is_idle() && now_ - aru_moved_at_ > kStalledHold * config_.fail_recv_const;
-    if ((aru_count_ <= config_.fail_recv_const && !rested) || token.aru_addr != config_.self) return false;
-    if (now_ - aru_moved_at_ < config_.token + config_.consensus || !out_->leaves_for_missing_frames()) return false;
+    const bool counted_out = (aru_count_ > config_.fail_recv_const || rested) && token.aru_addr == config_.self;
+    const bool forming = state_ == State::recovery || wta_receive_;
+    if (!forming && !counted_out) return false;
+    if (now_ - (forming ? own_aru_moved_at_ : aru_moved_at_) < config_.token + config_.consensus) return false;
+    out_->leaves_for_missing_frames();
     ++counters_.fail_to_receive;
     failed_to_recv_ = true;
     failed_.add(config_.self);

@@ -138,19 +138,23 @@ def hang_disk(node):
     return tracer
 
 
-def alone_without_a_disk(checks, group):
-    """The count does not wait for the disk, but sbd's queries do."""
-    with cluster_of(3) as cluster:
-        node, witness = cluster.node(3), watch(cluster)[2]
-        join(cluster, group)
+def without_disk_and_quorum(checks):
+    """The count does not wait for the disk, but sbd's queries do. The node keeps a peer, and sbd comes only afterwards."""
+    with cluster_of(4) as cluster:
+        node, witness = cluster.node(4), watch(cluster)[3]
+        join(cluster, PACEMAKER)
         tracer = hang_disk(node)
         for number in (1, 2):
             cluster.node(number).kill()
-        wait_for("its own ring", lambda: witness.last().members == (3,), 30)
-        if group == SBD:
-            node.wait_log("its state directory takes no write")
-            checks.that("a node without disk and peers leaves sbd without an answer", not answers_sbd(cluster, node))
-            tracer.kill()
+        wait_for("a ring of the two", lambda: witness.last().members == (3, 4), 30)
+        wait_for("an answer while there is no sbd", lambda: answers_sbd(cluster, node), 30)
+        for number in (3, 4):
+            sbd = cluster.node(number).client("silent", "--group", SBD, "--nul", 1, "--seconds", 200)
+            assert sbd.stdout.readline().startswith("joined")
+        node.wait_log("its state directory takes no write")
+        wait_for("no answer on the node without disk and quorum", lambda: not answers_sbd(cluster, node), 10)
+        checks.that("a node without quorum whose disk works answers sbd", answers_sbd(cluster, cluster.node(3)))
+        tracer.kill()
         wait_for("an answer to sbd's query", lambda: answers_sbd(cluster, node), 30)
 
 
@@ -196,8 +200,7 @@ def main():
     if shutil.which("strace") and os.geteuid() == 0:
         slow_disks(checks)
         slow_start(checks)
-        alone_without_a_disk(checks, SBD)
-        alone_without_a_disk(checks, PACEMAKER)
+        without_disk_and_quorum(checks)
     else:
         print("skip - slow disks: needs root and strace")
     checks.end()
