@@ -127,6 +127,7 @@ cluster_scripts = \
 	tests/integration/transports/knet_at_rest.py \
 	tests/integration/transports/knet_links.py \
 	tests/integration/transports/lossy_links.py \
+	tests/integration/transports/lost_frames.py \
 	tests/integration/transports/names_ahead.py \
 	tests/integration/transports/both_transports.py \
 	tests/integration/transports/second_link.py \

@@ -29,7 +29,7 @@ void Knet::configure(const transport::KnetConfig& config) {
     }
     for (const transport::KnetNode& node : config.nodes) {
         if (node.id == config.self) continue;
-        knet::SetRoute route{node.id, config.mode_to(node.id), {}};
+        knet::SetRoute route{node.id, config.mode, {}};
         for (std::uint8_t n = 0; n < transport::kKnetLinksMax; ++n) {
             if (node.addresses.at(n).empty()) continue;
             route.priorities[n] = config.links.at(n).priority;

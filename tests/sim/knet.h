@@ -31,6 +31,8 @@ public:
     // For libknet's threads.
     void on_packet(const Packet& packet);
     void run_threads();
+    Instant measurement_failed_at() const { return library_.failed_at(); }
+    bool uses_a_link_to(NodeId id) const { return links_.reaches(id); }
     std::uint64_t mistaken() const { return library_.mistaken(); }
     Instant threads_due() const { return library_.deadline(); }
 

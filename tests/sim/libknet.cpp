@@ -44,6 +44,7 @@ std::optional<Sample> Libknet::sample(LinkId id) const {
     if (host == hosts_.end() || !host->second.links.contains(id.link)) return std::nullopt;
     Sample sample = host->second.links.at(id.link).shown;
     sample.reachable = !host->second.in_use.empty();
+    sample.frames = host->second.frames;
     return sample;
 }
 
@@ -150,7 +151,7 @@ Frame Libknet::receive(const Packet& packet, Instant now) {
     if (link == nullptr) return nullptr;
     transport::LinkState::Kind& counted = link->shown.kinds.at(column_of(packet.kind));
     ++counted.rx_packets;
-    counted.rx_bytes += packet.size;
+    counted.rx_bytes += packet.size - std::min(packet.size, kIpHeaders + (encrypted_ ? kSaltAndHash : 0));
     switch (packet.kind) {
         case Packet::Kind::data: return on_data(hosts_.at(packet.from), packet);
         case Packet::Kind::ping: on_ping(hosts_.at(packet.from), *link, packet); break;
@@ -195,6 +196,7 @@ Frame Libknet::on_data(Host& host, const Packet& packet) {
         host.numbers.parts.erase(packet.number);
     }
     host.numbers.seen.set(packet.number % kWindow);
+    ++host.frames;
     return packet.frame;
 }
 

@@ -59,6 +59,8 @@ public:
     std::uint64_t duplicates() const { return duplicates_; }
     // White box: packets that it has dropped because an earlier process of their sender had used their number.
     std::uint64_t mistaken() const { return mistaken_; }
+    // White box: when a measurement has last taken a link out of use.
+    Instant failed_at() const { return failed_at_; }
     bool take_news() { return std::exchange(news_, false); }
 
 private:
@@ -91,6 +93,7 @@ private:
         Numbers numbers;
         std::uint16_t by_timer = 0, by_count = 0;  // in its last pings
         bool got_data = false;
+        std::uint32_t frames = 0;  // that it has passed on
     };
     // One pass over all links. It holds the lock for reading.
     struct Measurement {
@@ -131,7 +134,7 @@ private:
     std::uint32_t data_mtu_, manual_mtu_ = 0;
     std::uint64_t duplicates_ = 0, mistaken_ = 0, ticks_ = 0;
     bool news_ = false;
-    Instant life_, interrupted_at_, pings_due_, paths_due_;
+    Instant life_, failed_at_, interrupted_at_, pings_due_, paths_due_;
     Duration measuring_interval_ = seconds(60);
     std::optional<Measurement> measurement_;
     bool forced_ = false;         // the next pass measures every link

@@ -114,6 +114,7 @@ bool Libknet::conclude(Link& link, bool measured, Instant now) {
         if (pass.smallest == 0 || link.shown.mtu < pass.smallest) pass.smallest = link.shown.mtu;
     }
     if (std::exchange(link.usable, usable) == usable) return true;
+    if (!usable) failed_at_ = now;
     // The thread that chooses links ends the pass if that waits for a further answer, and else follows it.
     to_choose_.insert(link.shown.id.peer);
     go_on(now);

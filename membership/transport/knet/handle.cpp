@@ -20,6 +20,7 @@ extern "C" {
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <utility>
 
@@ -133,12 +134,14 @@ bool nss_hashes_slowly() {
 // Where a frame goes. Called in libknet's threads; on the way in it sees what the network sent.
 struct Handle::Routing {
     std::atomic<std::uint64_t> malformed{0};
+    std::array<std::atomic<std::uint32_t>, KNET_MAX_HOST> frames{};     // by their sender
     SendProgress progress;
     static inline thread_local bool direct = false;
 
-    static int route(void* self, const unsigned char* data, ssize_t size, std::uint8_t direction, knet_node_id_t, knet_node_id_t, std::int8_t* channel,
+    static int route(void* self, const unsigned char* data, ssize_t size, std::uint8_t direction, knet_node_id_t, knet_node_id_t from, std::int8_t* channel,
                      knet_node_id_t* to, std::size_t* count) {
         if (direction == KNET_NOTIFY_TX && !direct) static_cast<Routing*>(self)->progress.count_one();
+        if (direction == KNET_NOTIFY_RX) static_cast<Routing*>(self)->frames[from].fetch_add(1, std::memory_order_relaxed);
         const wire::Decoded<wire::Header> header = wire::decode_header(ByteView(data, size > 0 ? static_cast<std::size_t>(size) : 0));
         if (!header || (channel != nullptr && *channel != kChannel)) {
             if (direction == KNET_NOTIFY_RX) static_cast<Routing*>(self)->malformed.fetch_add(1, std::memory_order_relaxed);
@@ -337,7 +340,7 @@ Status Handle::set_nodes(const KnetConfig& config, const TimersOf& timers_of) {
         const bool known = std::find(hosts_.begin(), hosts_.end(), node.id) != hosts_.end();
         if (!known && knet_host_add(handle_, id) != 0) return failed("adding a node");
         if (!known) hosts_.push_back(node.id);
-        if (knet_host_set_policy(handle_, id, policy_of(config.mode_to(node.id))) != 0) return failed("totem.link_mode");
+        if (knet_host_set_policy(handle_, id, policy_of(config.mode)) != 0) return failed("totem.link_mode");
         for (std::uint8_t n = 0; n < kKnetLinksMax; ++n) {
             const std::optional<KnetConfig::Ends> wanted = config.ends(node.id, n);
             if (const auto there = links_.find({node.id, n}); there != links_.end() && there->second != wanted) clear_link(node.id, n);
@@ -373,7 +376,8 @@ std::optional<knet::Sample> Handle::sample(knet::LinkId id) const {
         .kinds = {{{s.rx_data_packets, s.rx_data_bytes, s.tx_data_packets, s.tx_data_bytes, s.tx_data_errors, s.tx_data_retries},
                    {s.rx_ping_packets, s.rx_ping_bytes, s.tx_ping_packets, s.tx_ping_bytes, s.tx_ping_errors, s.tx_ping_retries},
                    {s.rx_pong_packets, s.rx_pong_bytes, s.tx_pong_packets, s.tx_pong_bytes, s.tx_pong_errors, s.tx_pong_retries},
-                   {s.rx_pmtu_packets, s.rx_pmtu_bytes, s.tx_pmtu_packets, s.tx_pmtu_bytes, s.tx_pmtu_errors, s.tx_pmtu_retries}}}};
+                   {s.rx_pmtu_packets, s.rx_pmtu_bytes, s.tx_pmtu_packets, s.tx_pmtu_bytes, s.tx_pmtu_errors, s.tx_pmtu_retries}}},
+        .frames = routing_->frames[static_cast<knet_node_id_t>(id.peer)].load(std::memory_order_relaxed)};
 }
 
 std::size_t Handle::data_mtu() const {

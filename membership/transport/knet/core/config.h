@@ -80,8 +80,6 @@ struct KnetConfig {
     bool keeps_link(NodeId id) const {
         return std::ranges::count_if(find(id)->addresses, [](const std::string& address) { return !address.empty(); }) == 1;
     }
-    // With one link all modes send alike. But in the mode `active` libknet would not tell of duplicates (StaleNumbers).
-    Mode mode_to(NodeId id) const { return keeps_link(id) ? Mode::passive : mode; }
 };
 
 }  // namespace motet::transport

@@ -29,10 +29,12 @@ std::uint64_t errors_of(const Sample& sample) {
 }  // namespace
 
 // libknet drops all frames for a link that is down. For the only link to a node, that would turn two lost or late pings
-// into an outage.
+// into an outage. And no link may time out between two pings, which leave only at a tick.
 SetPings timers_of(const KnetConfig& config, LinkId id, PingTimers pings) {
     const KnetLink& link = config.links[id.link];
-    const Duration least = config.keeps_link(id.peer) ? (link.ping_interval + kTick) * kSolePings : Duration{};
+    const Duration between_pings = kTick * ((link.ping_interval.ns + kTick.ns - 1) / kTick.ns);
+    const Duration least =
+        config.keeps_link(id.peer) ? (link.ping_interval + kTick) * kSolePings : between_pings + kTick / 2;
     return {id, pings.interval, std::max(link.ping_timeout, least) + pings.grace, link.ping_precision};
 }
 
@@ -173,11 +175,16 @@ bool Links::follow_traffic(Peer& peer, Link& link, const Sample& sample, Instant
     const LinkState::Kind earlier = std::exchange(traffic.probes, probes);
     traffic.silent_since_probe |= probes.tx_packets != earlier.tx_packets;
     traffic.silent_since_probe &= !heard && probes.rx_packets == earlier.rx_packets;
-    if (!sample.connected) {
-        peer.stale.link_down();
-    } else if (pings.tx_packets != traffic.pings && now - traffic.heard + kSilenceUnseen >= timeout) {
-        peer.stale.silent(now);
+    const LinkState::Kind& data = sample.kinds[Sample::kData];
+    const StaleNumbers::Counts counts{data.rx_packets, data.rx_bytes, sample.frames};
+    if (!sample.reachable) {
+        peer.stale.unreachable();
+    } else if (traffic.data) {
+        peer.stale.on_look(*traffic.data, counts, now);
     }
+    traffic.data = sample.reachable ? std::optional(counts) : std::nullopt;
+    if (sample.connected && pings.tx_packets != traffic.pings && now - traffic.heard + kSilenceUnseen >= timeout)
+        peer.stale.silent(now);
     if (std::exchange(traffic.pongs, pongs.rx_packets) != pongs.rx_packets) traffic.answered = now;
     traffic.answers = now - traffic.answered < link.pings.timers.interval * 2 + kPongLate;
     return config_.keeps_link(link.id.peer) && now - traffic.heard >= timeout;
@@ -259,11 +266,7 @@ void Links::follow_routes(Instant now) {
         if (config_.mode == Mode::active && route.over == Route::Over::all_links) route = {};
         if (std::exchange(peer.route, route) == route) continue;
         const bool one = route.over == Route::Over::one_link;
-        SetRoute order{id,
-                       one                                    ? Mode::passive
-                       : route.over == Route::Over::all_links ? Mode::active
-                                                              : config_.mode_to(id),
-                       {}};
+        SetRoute order{id, one ? Mode::passive : route.over == Route::Over::all_links ? Mode::active : config_.mode, {}};
         for (const Link& link : peer.links) {
             const std::uint8_t n = link.id.link;
             order.priorities[n] = !one ? config_.links[n].priority : n == route.link ? UINT8_MAX : 0;
@@ -272,11 +275,11 @@ void Links::follow_routes(Instant now) {
     }
 }
 
-void Links::search_paths(Instant now) {
-    const bool stalled = std::exchange(stalled_, false);
-    if (config_.mtu != 0) return;  // nothing is measured
+PathSearch::Look Links::look_at_paths(Instant now) const {
+    // With a configured size libknet measures nothing, so only frames that do not arrive show a narrower path.
+    if (config_.mtu != 0) return {.stalled = stalled_, .narrow = config_.mtu <= PathSearch::kSmall};
     // A link that is set up anew is down for a moment. If its measurement fails each time, only a limit ends that.
-    PathSearch::Look look{.cut_off = now - renewed_ < kUnusedMax * 2, .stalled = stalled, .links = states_.size()};
+    PathSearch::Look look{.cut_off = now - renewed_ < kUnusedMax * 2, .stalled = stalled_, .links = states_.size()};
     bool held_up = false;
     std::uint32_t smallest = UINT32_MAX;
     for (const auto& [id, peer] : peers_) {
@@ -296,6 +299,13 @@ void Links::search_paths(Instant now) {
     // but then that size is in use.
     look.cut_off |= smallest <= PathSearch::kSmallest && smallest != packet_max_;
     look.cut_off &= !held_up;
+    return look;
+}
+
+void Links::search_paths(Instant now) {
+    const PathSearch::Look look = look_at_paths(now);
+    stalled_ = false;
+    if (config_.mtu != 0 && config_.mtu <= PathSearch::kSmallest) return;
     const PathSearch::Step step = paths_.on_time(look, now);
     // On a path that drops large packets the running measurement would take hours, and libknet heeds no limit meanwhile.
     if (step.restart || (step.changed && paths_.limit() != 0)) orders_.emplace_back(EndMeasurement{});
@@ -303,12 +313,13 @@ void Links::search_paths(Instant now) {
     // thread has noticed the end, so that comes one look later.
     const bool ended = std::exchange(measurement_ended_, step.restart);
     if (!step.changed && !(ended && look.cut_off)) return;
-    orders_.emplace_back(LimitPackets{paths_.limit()});
+    orders_.emplace_back(LimitPackets{paths_.limit() != 0 ? paths_.limit() : config_.mtu});
     if (paths_.limit() == 0) return;
     say(log::Level::warning,
         "a path drops large packets and sends no ICMP error, or loses or repeats many packets of all sizes; packets of " +
-            std::to_string(paths_.limit()) +
-            " bytes are used for a while. Set the MTU of the interface, or totem.knet_mtu, to the MTU of the path");
+            std::to_string(paths_.limit()) + " bytes are used for a while. Set " +
+            (config_.mtu != 0 ? "totem.knet_mtu" : "the MTU of the interface, or totem.knet_mtu,") +
+            " to the MTU of the path");
 }
 
 // After a measurement has failed libknet uses a link only when the next one has succeeded. Where packets get lost that
@@ -327,10 +338,10 @@ void Links::renew_unused_links(Instant now) {
 }
 
 void Links::renew_stale_links(Instant now) {
-    if (noted_.rejected.duplicate == std::exchange(duplicates_, noted_.rejected.duplicate)) return;
     for (auto& [id, peer] : peers_) {
-        if (config_.keeps_link(id) && peer.links[0].watch.state().carries && peer.stale.on_duplicates(now))
-            renew(peer, peer.links[0], "libknet takes packets for duplicates, as it can after a restart of that node", now);
+        if (!peer.stale.take_verdict()) continue;
+        for (Link& link : peer.links)
+            renew(peer, link, "libknet takes packets for duplicates, as it can after a restart of that node", now);
     }
 }
 
@@ -362,7 +373,7 @@ void Links::check_invariants() const {
         }
     }
     MOTET_ASSERT(links == states_.size());
-    MOTET_ASSERT(config_.mtu == 0 || paths_.limit() == 0);
+    MOTET_ASSERT(config_.mtu == 0 || paths_.limit() < config_.mtu);
 }
 
 }  // namespace motet::transport::knet

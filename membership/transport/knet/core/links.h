@@ -70,6 +70,7 @@ private:
         bool answers = false;       // pings, as of the last look
         LinkState::Kind probes{};
         bool silent_since_probe = false;
+        std::optional<StaleNumbers::Counts> data{};  // if the peer was reached
     };
     struct Pings {
         PingTimers timers;  // as libknet has them
@@ -102,6 +103,7 @@ private:
     void set_pings(Link& link, PingTimers pings);
     void doubt_all_links();
     void follow_routes(Instant now);
+    PathSearch::Look look_at_paths(Instant now) const;
     void search_paths(Instant now);
     void renew_unused_links(Instant now);
     void renew_stale_links(Instant now);
@@ -120,7 +122,6 @@ private:
     bool measurement_ended_ = false;  // at the last look
     Instant unused_since_ = kNever;   // some link is up and gets no frames
     Instant renewed_;
-    std::uint64_t duplicates_ = 0;  // at the last look
     SendErrors send_errors_;
     Complaints complaints_;
 };

@@ -30,6 +30,7 @@ struct Sample {
     std::uint32_t latency_us = 0, latency_min_us = 0, latency_max_us = 0, latency_samples = 0;
     std::uint32_t up_count = 0, down_count = 0;
     std::array<LinkState::Kind, 4> kinds{};
+    std::uint32_t frames = 0;  // that libknet has made of the peer's packets, on all links and since its start
 };
 
 // What libknet tells only in its log, since the start.

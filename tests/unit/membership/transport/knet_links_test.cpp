@@ -28,6 +28,12 @@ protected:
             for (Order& order : links_.take_orders()) orders_.push_back(std::move(order));
         }
     }
+    void receive(std::uint64_t packets, std::uint64_t bytes_of_each, std::uint32_t frames) {
+        sample_.kinds[Sample::kData].rx_packets += packets;
+        sample_.kinds[Sample::kData].rx_bytes += packets * bytes_of_each;
+        sample_.frames += frames;
+        run(milliseconds(250));
+    }
     template <class Kind>
     bool ordered() const {
         return std::ranges::any_of(orders_, [](const Order& order) { return std::holds_alternative<Kind>(order); });
@@ -69,16 +75,41 @@ TEST_F(KnetLinks, ALimitEndsMeasurementsThatFailEachTime) {
     EXPECT_TRUE(ordered_limit());
 }
 
-TEST_F(KnetLinks, DuplicatesCountAfterASilenceOfANodeWithoutHeartbeats) {
-    ++noted_.rejected.duplicate;
-    run(seconds(1));
+TEST_F(KnetLinks, DroppedPacketsCountAfterASilenceOfANodeWithoutHeartbeats) {
+    receive(10, 100, 0);
     EXPECT_FALSE(ordered<RenewLink>());
     answers_ = false;
     run(seconds(2));
     answers_ = true;
-    ++noted_.rejected.duplicate;
-    run(milliseconds(250));
+    receive(10, 100, 0);
     EXPECT_TRUE(ordered<RenewLink>());
+}
+
+TEST_F(KnetLinks, PartsOfLongFramesAndRareDuplicatesAreNotTakenForARestart) {
+    links_.doubt(2, now_, {});
+    receive(500, 415, 0);
+    EXPECT_FALSE(ordered<RenewLink>());
+    receive(100, 100, 90);
+    EXPECT_FALSE(ordered<RenewLink>());
+    receive(100, 100, 50);
+    EXPECT_TRUE(ordered<RenewLink>());
+}
+
+TEST_F(KnetLinks, AConfiguredSizeIsAnUpperBound) {
+    const auto limit_after = [this](Duration time) {
+        run(time);
+        const auto is_limit = [](const Order& order) { return std::holds_alternative<LimitPackets>(order); };
+        const auto found = std::ranges::find_if(orders_, is_limit);
+        return found != orders_.end() ? std::get<LimitPackets>(*found).bytes : 0;
+    };
+    for (const auto& [configured, limit] : {std::pair{9000U, 1280U}, {1280U, 576U}, {576U, 0U}}) {
+        config_.mtu = configured;
+        links_.configure(config_);
+        EXPECT_EQ(limit_after(seconds(10)), 0U);
+        links_.stalled();
+        EXPECT_EQ(limit_after(seconds(1)), limit);
+        EXPECT_EQ(limit_after(seconds(61)), limit != 0 ? configured : 0);
+    }
 }
 
 TEST_F(KnetLinks, SavedPingsAreAllowedForOnlyOnALinkThatStays) {
