@@ -317,9 +317,11 @@ Plan draw_kind(std::uint64_t seed) {
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed) {
-    Prng chance(seed, 12), links(seed, 22);
+    Prng chance(seed, 12), links(seed, 22), long_frames(seed, 23);
     const bool over_knet = seed < kRollbackSeeds && (seed >= kKnetSeeds || seed % 11 == 10);
-    Plan plan = over_knet && links.percent(50) ? draw_knet(seed) : draw_kind(seed);
+    Plan plan = seed < kRollbackSeeds && long_frames.percent(4) ? draw_long_frames(seed)
+                : over_knet && links.percent(50)                ? draw_knet(seed)
+                                                                : draw_kind(seed);
     if (over_knet && plan.link.knet == 0) {
         plan.link.knet = static_cast<std::uint32_t>(links.between(std::exchange(plan.link.two, 0) + 1, 3));
         plan.link.mode = links.percent(70) ? 0 : static_cast<std::uint32_t>(links.between(1, 2));

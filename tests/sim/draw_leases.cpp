@@ -156,7 +156,7 @@ private:
 
     // The nodes with odd numbers run sbd. No count waits for a disk, whoever gets the arbiter's vote.
     void disks_hang_at_a_split() {
-        plan_.nodes = number(2, 3);
+        plan_.nodes = number(2, 5);
         if (plan_.nodes == 2 && chance_.percent(30))
             plan_.witness_us = number(100, 20'000);
         else if (chance_.percent(70))
@@ -164,9 +164,10 @@ private:
         pass(2 * timeout_us_);
         for (const NodeId node : some(plan_.nodes, number(1, plan_.nodes))) add(Act::disk_hangs, node);
         pass(number(0, static_cast<std::uint32_t>(timeout_us_)));
-        const NodeId lost = number(1, plan_.nodes);
-        cut_off(lost);
-        if (plan_.device != 0 && chance_.percent(70)) add(Act::device_loss, lost);
+        const Ids lost = some(plan_.nodes, number(1, plan_.nodes - 1));
+        add(Act::partition).components = {lost};
+        if (plan_.device != 0 && chance_.percent(70))
+            for (const NodeId node : lost) add(Act::device_loss, node);
         pass(number(0, static_cast<std::uint32_t>(6 * timeout_us_)));
         if (chance_.percent(50)) add(Act::disk_works, number(1, plan_.nodes));
         if (chance_.percent(30)) add(Act::heal);

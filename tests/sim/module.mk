@@ -9,7 +9,7 @@ tests_sim_sources = tests/sim/check_delivery.cpp tests/sim/check_order.cpp tests
 	tests/sim/world_processors.cpp tests/sim/links.cpp tests/sim/links.h tests/sim/arbiter.h tests/sim/disk.h tests/sim/draw_sites.cpp tests/sim/story.h \
 	tests/sim/processes.cpp tests/sim/processes.h tests/sim/plain_worker.h tests/sim/world_processes.cpp tests/sim/draw_processes.cpp supervisor/children/state.cpp \
 	tests/sim/addresses.cpp tests/sim/addresses.h tests/sim/draw_leases.cpp tests/sim/draw_reloads.cpp tests/sim/draw_rollbacks.cpp tests/sim/draw_witness.cpp tests/sim/witness.cpp tests/sim/witness.h \
-	tests/sim/draw_knet.cpp tests/sim/knet.cpp tests/sim/knet.h tests/sim/libknet.cpp tests/sim/libknet.h tests/sim/libknet_paths.cpp tests/sim/world_knet.cpp
+	tests/sim/draw_long_frames.cpp tests/sim/world_departures.cpp tests/sim/draw_knet.cpp tests/sim/knet.cpp tests/sim/knet.h tests/sim/libknet.cpp tests/sim/libknet.h tests/sim/libknet_paths.cpp tests/sim/world_knet.cpp
 tests_sim_libs = membership/transport/knet/core/libknetcore.la $(udps_objects) membership/transport/common/libcommon.la libs/net/libnet.la membership/trial/libtrial.la witness/libcore.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la workers/cpg/libcore.la workers/quorum/libquorum_worker.la workers/quorum/libcore.la workers/confdb/libcfg_core.la \
 	$(WORKER_LIBS)
 

@@ -28,13 +28,14 @@ void Network::send(NodeId from, NodeId to, const Frame& frame, bool multicast) {
 Sent Network::send(NodeId to, const Packet& packet, bool understood) {
     const NodeId from = packet.from;
     const std::uint32_t mtu = interfaces_[from].at(packet.link);
-    has_lost_ |= mtu == 0;
+    // Only a probe is meant to find out what the interface takes.
+    if (to <= nodes_ && (mtu == 0 || (packet.size > mtu && packet.kind != Packet::Kind::probe))) link(from, to).failed_at = queue_.now();
     if (packet.size > mtu) return mtu == 0 ? Sent::failed : Sent::too_large;
     frames_ += packet.kind == Packet::Kind::data && packet.part == 0 ? 1 : 0;
     const bool passed = understood && !blocks(from, to, packet.size, packet.multicast) && packet.size <= interfaces_[to].at(packet.link) &&
                         !chance_.per_million(link(from, to).knet_loss.at(packet.link)) &&
                         pass(from, std::max(packet.size, kHeaders + 1) - kHeaders, {Event::Kind::packet, to, 0, nullptr, std::make_shared<const Packet>(packet)});
-    has_lost_ |= !passed;
+    if (!passed && to <= nodes_) link(from, to).failed_at = queue_.now();
     return Sent::done;
 }
 
@@ -42,7 +43,9 @@ bool Network::pass(NodeId from, std::size_t bytes, const Event& event) {
     const std::optional<Instant> sent = transmit(from, event.node, event.packet ? event.packet->link : 0, bytes);
     if (!sent) return false;
     arrive(from, event, *sent);
-    if (chance_.per_million(profile_.duplicate)) arrive(from, event, *sent);
+    if (!chance_.per_million(profile_.duplicate)) return true;
+    link(from, event.node).failed_at = queue_.now();
+    arrive(from, event, *sent);
     return true;
 }
 

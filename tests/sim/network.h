@@ -41,7 +41,8 @@ public:
     bool is_dead(NodeId from, NodeId to);
     // Frames of every kind pass, but for at most so many in a million.
     bool carries(NodeId from, NodeId to, std::uint32_t loss);
-    bool has_lost() const { return has_lost_ || repeats_; }     // a packet of knet, or repeats some
+    // When a packet of knet was last lost or repeated on this path; zero: never.
+    Instant failed_at(NodeId from, NodeId to) { return link(from, to).failed_at; }
     std::uint64_t frames() const { return frames_; }
 
 private:
@@ -49,7 +50,7 @@ private:
         bool cut = false;
         std::uint32_t loss = 0, mtu = 0, lag_us = 0, jitter_us = 0;
         std::array<std::uint32_t, kKnetLinks> knet_loss{};
-        Instant last{};
+        Instant last{}, failed_at{};
         std::array<Instant, kKnetLinks> port_free{};    // a queue for each sender, since only the holder of the token sends much
     };
     Link& link(NodeId from, NodeId to) { return links_[from * (nodes_ + 1) + to]; }
@@ -70,7 +71,6 @@ private:
     std::vector<std::array<Instant, kKnetLinks>> card_free_;
     std::vector<std::array<std::uint32_t, kKnetLinks>> interfaces_;
     std::uint64_t frames_ = 0;
-    bool has_lost_ = false, repeats_ = profile_.duplicate != 0;
 };
 
 }  // namespace motet::sim

@@ -76,7 +76,7 @@ constexpr LinkSetting kLinkSettings[] = {{"loss", &LinkProfile::loss}, {"duplica
                                          {"delay", &LinkProfile::delay_us}, {"jitter", &LinkProfile::jitter_us}, {"reorder-delay", &LinkProfile::reorder_us},
                                          {"mbit", &LinkProfile::mbit}, {"narrow", &LinkProfile::narrow_mbit}, {"queue", &LinkProfile::queue_kib},
                                          {"two", &LinkProfile::two}, {"knet", &LinkProfile::knet}, {"mode", &LinkProfile::mode},
-                                         {"clear", &LinkProfile::clear}, {"mtu", &LinkProfile::mtu}};
+                                         {"clear", &LinkProfile::clear}, {"mtu", &LinkProfile::mtu}, {"knet-mtu", &LinkProfile::knet_mtu}};
 
 // node.client
 bool handle(std::string_view word, Step& s) {

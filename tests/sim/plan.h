@@ -95,7 +95,7 @@ struct LinkProfile {
     std::uint32_t mbit = 0, narrow_mbit = 0, queue_kib = 128;   // 0: no limit; of the port to node 2, if it is slower
     std::uint32_t two = 0;                                 // 1: there are two links, and udps chooses between them
     std::uint32_t knet = 0, mode = 0, clear = 0;           // so many links of knet; passive, active or rr; 1: without encryption
-    std::uint32_t mtu = 1500;                              // of knet's interfaces
+    std::uint32_t mtu = 1500, knet_mtu = 0;                // of knet's interfaces; the setting
     bool fifo = true;                                      // without reordering, a later frame never overtakes
 };
 
@@ -159,8 +159,6 @@ struct Plan {
     Duration token() const { return milliseconds(token_ms + (nodes > 2 ? nodes - 2 : 0) * coefficient_ms); }
     Duration consensus() const { return milliseconds(token().ms() * 12 / 10); }
     Duration timeout() const { return token() + consensus(); }
-    // libknet looks at its links five times a second, and cannot keep to timers of a few hundred milliseconds.
-    bool outruns_knet() const { return link.knet != 0 && token_ms < 1000; }
     Duration longest_token() const;          // that any node has at any time
     Duration longest_timeout() const { return longest_token() + milliseconds(longest_token().ms() * 12 / 10); }
     Duration stay_alone() const { return stay_alone_ms != 0 ? milliseconds(stay_alone_ms) : timeout(); }
@@ -185,6 +183,7 @@ Plan draw_rollbacks(std::uint64_t seed);       // for every thirty-second, and f
 inline constexpr std::uint64_t kRollbackSeeds = 200'000'000'000;
 Plan draw_knet(std::uint64_t seed);            // for half of the seeds over knet; the others are drawn as all the rest
 inline constexpr std::uint64_t kKnetSeeds = 100'000'000'000;   // these go over knet up to kRollbackSeeds, and so does every eleventh below
+Plan draw_long_frames(std::uint64_t seed);     // in place of one in 25 below kRollbackSeeds
 Plan draw_lasting_fault(std::uint64_t seed);   // for every third of the others
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);

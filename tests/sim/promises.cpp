@@ -38,7 +38,10 @@ void Promises::notified(NodeId node, Notice notice, Instant now) {
     for (NodeId id = 1; id < nodes_.size() && notice.quorate; ++id)
         if (!among(notice.members, id) && nodes_[id].excluded_by.seq < notice.ring.seq)
             nodes_[id].excluded_by = notice.ring;
+    for (const NodeId id : notice.members) nodes_[id].was_in |= notice.quorate;
     nodes_[node].notice = std::move(notice);
+    if (std::ranges::none_of(nodes_, [](const Node& each) { return each.notice.quorate; }))
+        for (Node& each : nodes_) each.was_in = false;
     judge_order(now);
 }
 
@@ -49,9 +52,14 @@ void Promises::available(std::vector<NodeId> nodes, Instant now) {
             history_.violate("Availability", "node %u is not quorate at %lld ms, 2 T after the last fault", node, ms(now));
 }
 
+bool Promises::asks_for_order(Instant now) const {
+    if (plan_.files.empty()) return plan_.two_node == 0;
+    return plan_.met_us != 0 && now >= Instant{} + microseconds(plan_.met_us) && !healed_;
+}
+
 void Promises::judge_order(Instant now) {
+    if (!asks_for_order(now)) return;
     if (!plan_.files.empty()) return judge_parts(now);
-    if (plan_.two_node != 0) return;
     if (plan_.device != 0 || plan_.witness_us != 0 || plan_.disk_ms != 0) return judge_overlap(now);
     for (NodeId id = 1; id < nodes_.size() && !disordered_; ++id) {
         const Node& node = nodes_[id];
@@ -80,7 +88,6 @@ void Promises::judge_overlap(Instant now) {
 
 // Parts that were quorate by different files have ring sequences that say nothing of which came first.
 void Promises::judge_parts(Instant now) {
-    if (plan_.met_us == 0 || now < Instant{} + microseconds(plan_.met_us) || healed_) return;
     const auto at_work = [this](NodeId id) { return nodes_[id].notice.quorate && !nodes_[id].still; };
     for (NodeId a = 1; a < nodes_.size(); ++a) {
         for (NodeId b = 1; b < a && at_work(a) && !disordered_; ++b) {
@@ -113,7 +120,7 @@ void Promises::ring_left(NodeId node, Instant now) {
 }
 
 void Promises::stepped_aside(NodeId node, Instant now) {
-    if (has_dead_triangle(plan_) || plan_.outruns_knet()) return;
+    if (has_dead_triangle(plan_)) return;
     const RingId ring = nodes_[node].left_by_choice = nodes_[node].notice.ring;
     if (!plan_.files.empty() || plan_.two_node + plan_.last_man + plan_.device + plan_.tie_breaker != 0 || ring == RingId{})
         return;
@@ -141,8 +148,8 @@ void Promises::find_steady_ring() {
     for (const Node& node : nodes_) {
         const Notice& notice = node.notice;
         const auto agrees = [&](NodeId id) { return nodes_[id].notice.quorate && nodes_[id].notice.ring == notice.ring; };
-        const auto is_missing = [&](NodeId id) { return !among(notice.members, id); };
-        const auto excused = static_cast<std::size_t>(std::ranges::count_if(plan_.outside, is_missing));
+        const auto came_late = [&](NodeId id) { return !among(notice.members, id) && !nodes_[id].was_in; };
+        const auto excused = static_cast<std::size_t>(std::ranges::count_if(plan_.outside, came_late));
         const bool whole = notice.members.size() + std::max<std::size_t>(excused, 1) >= plan_.nodes;
         if (notice.quorate && (plan_.witness_us != 0 ? notice.members == plan_.keep : whole) &&
             std::ranges::all_of(notice.members, agrees))
@@ -164,7 +171,22 @@ void Promises::judge_costs(Instant now) {
     }
 }
 
+void Promises::count_time(Instant now) {
+    if (now - counted_until_ < milliseconds(10)) return;
+    const auto us = static_cast<std::uint64_t>((now - counted_until_).us());
+    Figures::Judged& judged = history_.figures.judged;
+    for (NodeId id = 1; id < nodes_.size(); ++id) {
+        judged.all += us;
+        if (asks_for_order(now) && !nodes_[id].still) judged.order += us;
+        if (kept(id, now)) judged.patience += us;
+        if (among(steady_, id)) judged.progress += us;
+        if (among(available_, id)) judged.availability += us;
+    }
+    counted_until_ = now;
+}
+
 void Promises::judge(Instant now) {
+    count_time(now);
     judge_order(now);
     if (healed_) return;
     judge_costs(now);
@@ -181,10 +203,6 @@ void Promises::judge(Instant now) {
 
 void Promises::healed(Instant now) {
     judge(now);
-    excuse();
-}
-
-void Promises::excuse() {
     healed_ = true;
     steady_.clear();
 }

@@ -4,6 +4,7 @@
 //   Patience      holds for the nodes that a plan names with `keep`.
 //   Progress      holds from the moment that a plan names with `steady`.
 //   Availability  holds in every run, for the nodes that the world names whenever nothing has happened for 2 T.
+//   Departure     holds in every run; world_departures.cpp judges it.
 //   Cost          holds for the failures that a plan names with `costs`.
 #pragma once
 #include <vector>
@@ -27,6 +28,8 @@ public:
 
     void notified(NodeId node, Notice notice, Instant now);
     bool reads_quorate(NodeId node) const { return nodes_[node].notice.quorate; }
+    const Notice& read(NodeId node) const { return nodes_[node].notice; }
+    bool stands_still(NodeId node) const { return nodes_[node].still; }
     RingId ring_read(NodeId node) const { return nodes_[node].notice.ring; }
     // These nodes have to be quorate, until the next call.
     void available(std::vector<NodeId> nodes, Instant now);
@@ -42,16 +45,15 @@ public:
     void delivered(NodeId node, RingId ring, const std::vector<NodeId>& members);
     // To be called before time moves on to `now`.
     void judge(Instant now);
-    // The faults are taken away: only Order and Availability hold from here on.
+    // The faults are taken away: only Order, Availability and Departure hold from here on.
     void healed(Instant now);
-    // The same after a fault that the plan has not foreseen, and that the manual excepts.
-    void excuse();
 
 private:
     struct Node {
         Notice notice;
         bool still = false;
         bool entered_all = false;  // its last ring had all nodes
+        bool was_in = false;       // a quorate ring, since the last time that no node read of one
         Instant synchronised;      // last
         RingId left_by_choice;
         RingId excluded_by;  // the last quorate ring without this node
@@ -62,6 +64,8 @@ private:
     void judge_parts(Instant now);
     void judge_costs(Instant now);
     void find_steady_ring();
+    bool asks_for_order(Instant now) const;
+    void count_time(Instant now);
     bool kept(NodeId node, Instant now) const;
 
     const Plan& plan_;
@@ -69,6 +73,7 @@ private:
     std::vector<Node> nodes_;     // by id
     std::vector<NodeId> steady_;  // the members of the ring that has to last
     std::vector<NodeId> available_;
+    Instant counted_until_;
     std::size_t costs_judged_ = 0;
     bool disordered_ = false;  // said once
     Instant steady_from_ = Instant{} + microseconds(plan_.steady_from_us);

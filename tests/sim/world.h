@@ -49,7 +49,7 @@ private:
     void store_grant(NodeId to, Instant until) override { granted_[to] = until; }
     void to_witness(ByteView request) override;
     void send_what_it_forgets();
-    void mend_disk() { disk_fails_ = disk_hangs_ = false, alone_without_disk_ = 0; }
+    void mend_disk() { disk_fails_ = disk_hangs_ = false, at_risk_since_ = 0; }
     void before_withdrawal() override {}
     void before_start() override {}
     bool all_submitted() override { return worker_->drained() || !attached(kCpg); }
@@ -105,6 +105,7 @@ private:
     Instant look_due_, knet_at_ = kNever;
     std::uint64_t knet_generation_ = 0;
     std::uint32_t knet_network_ = 0;
+    Instant unlinked_until_;    // Availability does not count on this node before
 
     std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0;
     std::uint64_t lives_ = 0, own_next_ = 0;
@@ -123,8 +124,12 @@ private:
     Edit edit_, readable_edit_;     // on its disk, and the last one that was not broken
     RingId complete_;           // the last ring that was synchronised
     bool paused_ = false, stopping_ = false, disk_fails_ = false, worker_scheduled_ = false, keys_scheduled_ = false, ready_ = false, transitional_ = false, unsubmitted_ = false;
-    bool disk_hangs_ = false, has_peers_ = false;
-    std::uint64_t alone_without_disk_ = 0;  // since this ring, under sbd
+    bool disk_hangs_ = false, lost_peers_ = false;
+    std::uint64_t at_risk_since_ = 0;       // this ring, in which it has lost peers that it needs, under sbd and without a disk
+    // What its client of quorum reads, how many of those members have left, and how long ago the last one has.
+    RingId ring_read_;
+    std::ptrdiff_t gone_ = 0;
+    Duration stale_for_;
     std::map<std::string_view, unsigned> sleepless_;    // rounds in a row after which a deadline of that part had passed
     bool restarts_ = false;     // it was started while it stopped
     std::uint32_t worker_delay_us_ = 0, starved_us_ = 0;
@@ -190,6 +195,11 @@ private:
     void judge_availability();
     void judge_settling(const SimNode& n, const std::vector<NodeId>& island);
 
+    // world_departures.cpp
+    bool has_left(const SimNode& member, const SimNode& reader);
+    bool count_waits(const SimNode& reader);
+    void judge_departures(Duration since_last);
+
     // world_processes.cpp
     void take_link(SimNode& n, node::LinkId id);
     void read_control(SimNode& n);
@@ -215,6 +225,9 @@ private:
     void run_knet(SimNode& n);
     void serve_knet(SimNode& n);
     void schedule_knet(SimNode& n);
+    bool may_blame_a_path(const SimNode& n);
+    void await_libknet();
+    void count_truth(Duration since_last);
     bool shows_all_links(std::string* why);
 
     // world_processors.cpp
@@ -228,6 +241,7 @@ private:
 
     void judge_flow();
     void finish();                   // heal, E1 to E3 and E5
+    std::uint64_t links_lost() const;
     std::uint64_t gave_up() const;   // how often a node found that it cannot receive
     bool converged(std::string* why);
     bool awaits_witness() const;
@@ -265,7 +279,7 @@ private:
     std::uint32_t conns_ = 0, pids_ = 0, key_ = 1;
     Instant reloaded_at_{};
     std::vector<File> ever_in_force_;
-    Instant calm_from_{}, availability_due_ = kNever;
+    Instant surveyed_at_{}, calm_from_{}, availability_due_ = kNever;
     bool over_ = false;      // the run is broken off
     bool ended_ = false;     // no more steps
 };

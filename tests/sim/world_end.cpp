@@ -46,7 +46,7 @@ void World::finish() {
     }
     // D of the properties: ten token times and five seconds.
     const Duration bound = plan_.longest_token() * 10 + seconds(5);
-    const auto upsets = [this] { return gave_up() + history_.figures.renewed; };
+    const auto upsets = [this] { return gave_up() + history_.figures.renewed + links_lost(); };
     const std::uint64_t upsets_before = upsets();
     const auto wait = [&](auto&& reached, const char* property, Duration most) {
         const Instant limit = queue_.now() + most;
@@ -79,15 +79,15 @@ void World::finish() {
     if (!wait([&](std::string* why) { return markers_delivered(why); }, "E3", bound)) return;
     run_until(queue_.now() + milliseconds(20));
     // A node that heard no messages until the heal may find out after it that it has missed too many, and leave once more.
-    // Nor does it show sooner that libknet takes new packets for duplicates.
+    // Nor does it show sooner that libknet takes new packets for duplicates, or gives a link up for pings that it has lost before.
     std::string why;
     if (const std::uint64_t upsets_once = upsets(); !over_ && upsets_once != upsets_before) {
         if (!wait([&](std::string* reason) { return converged(reason); }, "E1", bound)) return;
         run_until(queue_.now() + milliseconds(20));
         if (upsets() != upsets_once) history_.violate("E1", "nodes leave again and again without faults");
     }
-    // Until each member counts the witness's vote, a half forms further rings. Under short timers, links of knet come and go.
-    for (const Instant limit = queue_.now() + bound; queue_.now() < limit && !converged(&why) && (awaits_witness() || plan_.outruns_knet());) {
+    // Until each member counts the witness's vote, a half forms further rings.
+    for (const Instant limit = queue_.now() + bound; queue_.now() < limit && !converged(&why) && awaits_witness();) {
         if (!wait([&](std::string* reason) { return converged(reason); }, "E1", bound)) return;
         run_until(queue_.now() + milliseconds(20));
     }
@@ -98,6 +98,14 @@ void World::finish() {
 
 bool World::awaits_witness() const {
     return plan_.witness_us != 0 && std::ranges::any_of(nodes_, [](const auto& n) { return n->alive() && n->quorum_ && !n->quorum_->quorate(); });
+}
+
+std::uint64_t World::links_lost() const {
+    std::uint64_t all = 0;
+    for (const auto& n : nodes_)
+        if (n->knet_)
+            for (const transport::LinkState& link : n->knet_->links()) all += link.down_count;
+    return all;
 }
 
 std::uint64_t World::gave_up() const {
@@ -116,6 +124,7 @@ void World::reload_outdated() {
     for (const auto& n : nodes_) {
         if (!n->alive() || n->booting() || n->stopping_ || !n->keys_->outdated() || !n->keys_->idle()) continue;
         if (!asked.insert(n->node_->totem().ring().seq).second) continue;
+        disturb();
         n->keys_->reload();
         settle(*n);
     }

@@ -57,7 +57,6 @@ bool World::is_island(const std::vector<NodeId>& nodes) {
     const std::uint32_t light_loss = plan_.token_ms < 1000                     ? 20'000
                                      : std::ranges::any_of(nodes, dispensable) ? 150'000
                                                                                : 200'000;
-    if (plan_.outruns_knet()) return false;
     for (const NodeId id : nodes) {
         const SimNode& n = at(id);
         if (n.disk_fails_ || n.starved_us_ != 0 || n.worker_delay_us_ > plan_.worker_delay_us) return false;
@@ -102,13 +101,11 @@ void World::judge_availability() {
     const Instant due = std::exchange(availability_due_, kNever);
     for (const auto& n : nodes_)
         if (n->processes_ && !n->stopping_) judge_recovery(*n);
-    // A node that missed a new key needs an administrator.
-    if (key_ != 1) return;
-    // And so does one that has missed new addresses.
-    std::set<std::uint32_t> networks;
+    // A node that has missed a new key or new addresses needs an administrator.
+    std::set<std::pair<std::uint32_t, std::uint32_t>> kinds;
     for (const auto& n : nodes_)
-        if (n->alive()) networks.insert(n->keys_->network());
-    if (networks.size() > 1) return;
+        if (n->alive()) kinds.emplace(n->keys_->network(), n->keys_->sends());
+    if (kinds.size() > 1) return;
     std::vector<NodeId> owed;
     for (const auto& n : nodes_) {
         if (!runs(*n)) continue;
@@ -124,8 +121,14 @@ void World::judge_availability() {
         const Duration held_max = config::derive(n->in_force_.snapshot()).rule.device_timeout * 17 / 10 + seconds(1);
         const bool after_hang = n->late_until_ != Instant{} && due <= n->late_until_ + held_max;
         if (nodes.size() == 1 && after_hang && n->quorum_->holds_poll() && !promises_.reads_quorate(n->id_)) continue;
-        if (is_owed_quorum(nodes)) owed.push_back(n->id_);
-        if (plan_.settles != 0) judge_settling(*n, nodes);
+        const bool whole = std::erase_if(nodes, [&](NodeId id) { return at(id).unlinked_until_ > due; }) == 0;
+        // A node without quorum needs a new ring, and that needs all links.
+        if (n->unlinked_until_ > due || (!whole && !promises_.reads_quorate(n->id_))) {
+            availability_due_ = due + longest_timeout_ / 8;
+        } else if (is_owed_quorum(nodes)) {
+            owed.push_back(n->id_);
+        }
+        if (plan_.settles != 0 && whole) judge_settling(*n, nodes);
     }
     history_.figures.owed_quorum += owed.size();
     promises_.available(owed, due);

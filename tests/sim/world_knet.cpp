@@ -11,6 +11,9 @@ namespace {
 namespace knet = transport::knet;
 
 constexpr std::size_t kPacketsWaitingMax = 8000;  // in the socket of a node that stands still
+// A measurement that waits for a lost probe is begun anew twice before its path is blamed.
+constexpr Duration kBlameWithin = seconds(5);
+constexpr Duration kLinkReturnsWithin = seconds(2);
 
 std::string describe_order(const knet::Order& order) {
     const auto name = [](knet::LinkId id) { return "link " + std::to_string(id.link) + " to " + std::to_string(id.peer); };
@@ -34,6 +37,7 @@ transport::KnetConfig World::knet_config(const SimNode& n) const {
     transport::KnetConfig config;
     config.self = n.id_;
     config.mode = static_cast<transport::KnetConfig::Mode>(plan_.link.mode);
+    config.mtu = plan_.link.knet_mtu;
     if (plan_.link.clear == 0) config.crypto = {.cipher = "aes256", .hash = "sha256"};
     for (transport::KnetLink& link : config.links) {
         link.ping_interval = n.token_ / 4;
@@ -73,28 +77,64 @@ void World::reconfigure_knet(SimNode& n) {
 bool World::on_order(SimNode& n, const knet::Order& order) {
     if (mutator_ != nullptr && !mutator_->obeys(order)) return false;
     if (trace_ != 0) trace("node %u: knet: %s", n.id_, describe_order(order).c_str());
-    if (std::holds_alternative<knet::RenewLink>(order)) {
-        ++history_.figures.renewed;
-        if (plan_.link.duplicate != 0) disturb();  // docs/reference/links.md states this limit too
-    }
-    if (const auto* const limit = std::get_if<knet::LimitPackets>(&order); limit != nullptr && limit->bytes != 0) {
-        ++history_.figures.limited;
-        if (!network_.has_lost() && history_.figures.mistaken == 0)
-            history_.violate("Truth", "at %lld ms node %u blames a path, and no path has lost or repeated a packet",
-                             static_cast<long long>(queue_.now().ns / 1'000'000), n.id_);
-    }
+    if (std::holds_alternative<knet::RenewLink>(order)) ++history_.figures.renewed;
+    const auto* const limit = std::get_if<knet::LimitPackets>(&order);
+    if (limit == nullptr || limit->bytes == 0 || limit->bytes == plan_.link.knet_mtu) return true;
+    ++history_.figures.limited;
+    if (!may_blame_a_path(n))
+        history_.violate(
+            "Truth",
+            "at %lld ms node %u blames a path, and none of its own or of its ring has lately lost or repeated a packet",
+            static_cast<long long>(queue_.now().ns / 1'000'000), n.id_);
     return true;
 }
 
-// docs/reference/links.md states this limit: Motet sets a link up anew for this only if it is the only one.
+// A measurement uses the paths of its node, and a frame that is missed holds up the whole ring.
+bool World::may_blame_a_path(const SimNode& n) {
+    const std::vector<NodeId> ring = n.node_->totem().live_members();
+    const auto counts = [&](NodeId from, NodeId to) {
+        return from == n.id_ || to == n.id_ || (std::ranges::contains(ring, from) && std::ranges::contains(ring, to));
+    };
+    for (NodeId from = 1; from <= plan_.nodes; ++from) {
+        for (NodeId to = 1; to <= plan_.nodes; ++to) {
+            const Instant failed = network_.failed_at(from, to);
+            if (failed != Instant{} && queue_.now() - failed < kBlameWithin && counts(from, to)) return true;
+        }
+    }
+    return false;
+}
+
+// libknet looks at its links five times a second, however short T is. So for the two ends of a link, a fault lasts until
+// libknet uses it again. And where packets are duplicated, a measurement that fails is a fault of that link.
+void World::await_libknet() {
+    const Instant now = queue_.now();
+    bool excepted = false;
+    for (const auto& n : nodes_) {
+        if (!n->knet_ || !runs(*n)) continue;
+        const Instant failed = plan_.link.duplicate != 0 ? n->knet_->measurement_failed_at() : Instant{};
+        if (now - std::max(calm_from_, failed) > kLinkReturnsWithin) continue;
+        for (const auto& other : nodes_) {
+            if (other == n || !runs(*other) || network_.is_dead(n->id_, other->id_)) continue;
+            if (!list_each_other(*n, *other) || n->knet_->uses_a_link_to(other->id_)) continue;
+            n->unlinked_until_ = other->unlinked_until_ = now + longest_timeout_;
+            excepted = true;
+        }
+    }
+    if (excepted && now >= calm_from_ + longest_timeout_ * 2) availability_due_ = now;
+}
+
+void World::count_truth(Duration since_last) {
+    for (const auto& n : nodes_) {
+        if (!n->knet_) continue;
+        history_.figures.judged.over_knet += static_cast<std::uint64_t>(since_last.us());
+        if (!may_blame_a_path(*n)) history_.figures.judged.truth += static_cast<std::uint64_t>(since_last.us());
+    }
+}
+
 void World::take_packet(SimNode& n, const Packet& packet) {
     const std::uint64_t mistaken = n.knet_->mistaken();
     n.knet_->on_packet(packet);
-    if (n.knet_->mistaken() == mistaken) return;
-    ++history_.figures.mistaken;
-    if (plan_.link.knet == 1) return;
-    disturb();
-    promises_.excuse();
+    history_.figures.mistaken += n.knet_->mistaken() - mistaken;
 }
 
 void World::on_packet(SimNode& n, const std::shared_ptr<const Packet>& packet) {

@@ -158,10 +158,13 @@ void SimNode::numbered(std::uint64_t position) {
 void World::collect_events(SimNode& n) {
     for (const node::Event& e : n.node_->take_events()) {
         observer_.node_event(n.id_, e);
+        if (e.kind == node::Event::Kind::transitional) n.lost_peers_ = !e.left.empty();
         if (e.kind == node::Event::Kind::regular) {
             promises_.ring_entered(n.id_, e.members, queue_.now());
-            const bool had_peers = std::exchange(n.has_peers_, e.members.size() > 1);
-            if (had_peers && !n.has_peers_ && n.disk_hangs_ && n.fencers().sbd) n.alone_without_disk_ = e.ring.seq;
+            const File& file = n.in_force_;
+            const std::uint32_t votes = file.votes_of(e.members), of_nodes = file.votes_of(file.nodes);
+            const bool need_nobody = votes * 2 > of_nodes + file.device + (file.witness ? 1 : 0);
+            if (n.lost_peers_ && !need_nobody && n.disk_hangs_ && n.fencers().sbd) n.at_risk_since_ = e.ring.seq;
         }
         if (e.kind == node::Event::Kind::synchronised) promises_.synchronised(n.id_, queue_.now());
         if (e.kind == node::Event::Kind::synchronised && n.processes_) {
@@ -376,8 +379,8 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     ++n.generation_;
     ++n.timer_generation_;
     n.timer_at_ = kNever;
-    n.own_next_ = n.alone_without_disk_ = 0;
-    n.disk_hangs_ = n.has_peers_ = false;
+    n.own_next_ = n.at_risk_since_ = 0;
+    n.disk_hangs_ = false;
     n.inbox_.clear();
     close_knet(n);
     if (plan_.disk_ms != 0) n.slow_disk_.emplace(n.disk_, milliseconds(plan_.disk_ms));

@@ -195,12 +195,12 @@ void World::judge_notice(SimNode& n) {
 void World::judge_watchdog(SimNode& n) {
     const std::optional<bool> answered = n.quorum_->answers_sbd();
     if (!answered) return;
-    const bool quorate = promises_.reads_quorate(n.id_), counted = promises_.ring_read(n.id_).seq >= n.alone_without_disk_;
-    const bool at_risk = n.alone_without_disk_ != 0 && !n.node_->config().rule.is_majority({&n.id_, 1});
+    const bool quorate = promises_.reads_quorate(n.id_), counted = promises_.ring_read(n.id_).seq >= n.at_risk_since_;
+    const bool at_risk = n.at_risk_since_ != 0;
     history_.figures.unanswered += at_risk && !*answered;
     if (at_risk && *answered != (quorate && counted))
         history_.violate(
-            "Watchdog", "at %lld ms node %u, which has lost its peers and its disk, %s",
+            "Watchdog", "at %lld ms node %u, which has lost peers and its disk, %s",
             static_cast<long long>(queue_.now().ns / 1'000'000), n.id_,
             *answered ? "answers sbd without a new quorum" : "leaves sbd unanswered although it has found quorum");
 }

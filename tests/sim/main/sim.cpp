@@ -50,6 +50,12 @@ void summary(const Totals& t, double seconds) {
                 "%llu views, %llu rings (%llu superseded), %llu holes, %llu messages across a ring change, %llu ms of virtual time\n",
                 n(t.seeds), n(t.failed), seconds, t.seeds ? seconds / static_cast<double>(t.seeds) : 0, n(f.sent), n(f.deliveries), n(f.safe_regular),
                 n(f.safe_transitional), n(f.views), n(f.rings), n(f.superseded), n(f.holes), n(f.straddled), n(f.virtual_ms));
+    const auto share = [](std::uint64_t part, std::uint64_t all) { return all != 0 ? 100.0 * static_cast<double>(part) / static_cast<double>(all) : 0.0; };
+    const Figures::Judged& j = f.judged;
+    std::printf("judged, in %% of the nodes' time: delivery and views 100, Order %.0f, Departure %.0f, Availability %.0f, Patience %.0f, Progress %.0f; "
+                "of that over knet: Truth %.0f\n",
+                share(j.order, j.all), share(j.departure, j.all), share(j.availability, j.all), share(j.patience, j.all), share(j.progress, j.all),
+                share(j.truth, j.over_knet));
 }
 
 void report(const Verdict& v, const std::string& replay, std::size_t most) {
