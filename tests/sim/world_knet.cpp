@@ -11,8 +11,9 @@ namespace {
 namespace knet = transport::knet;
 
 constexpr std::size_t kPacketsWaitingMax = 8000;  // in the socket of a node that stands still
-// A measurement that waits for a lost probe is begun anew twice before its path is blamed.
-constexpr Duration kBlameWithin = seconds(5);
+// A measurement that a loss has held up is begun anew twice before its path is blamed, and a dozen links take 1.5 s each
+// time.
+constexpr Duration kBlameWithin = seconds(8);
 constexpr Duration kLinkReturnsWithin = seconds(2);
 
 std::string describe_order(const knet::Order& order) {
