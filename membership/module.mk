@@ -54,7 +54,7 @@ noinst_LTLIBRARIES += membership/sync/libsync.la membership/node/libnode.la
 membership_sync_libsync_la_SOURCES = membership/sync/sync.cpp membership/sync/sync.h
 membership_node_libnode_la_SOURCES = membership/node/node.cpp membership/node/node.h membership/node/ring_reserve.h membership/node/node_leases.cpp \
 	membership/node/config.h membership/node/state.h membership/node/member_log.h membership/node/held_step.cpp membership/node/held_step.h \
-	membership/node/rollback.cpp membership/node/lifecycle.cpp membership/node/lifecycle.h membership/node/sync_limit.h membership/node/workers.cpp membership/node/workers.h
+	membership/node/rollback.cpp membership/node/lifecycle.cpp membership/node/lifecycle.h membership/node/stale_view.h membership/node/sync_limit.h membership/node/workers.cpp membership/node/workers.h
 membership_node_libnode_la_LIBADD = membership/detector/libdetector.la libs/witness/libmessages.la
 
 noinst_LTLIBRARIES += membership/trial/libtrial.la

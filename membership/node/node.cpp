@@ -317,6 +317,7 @@ void Node::regular(RingId ring, std::span<const NodeId> members, std::span<const
     if (lost_members_) doubt_disk(ring, members);
     ring_monitor_.ring_begins(std::exchange(ring_size_, members.size()) == members.size() && joined.empty(), now_);
     leases_.ring_formed(joined);
+    stale_view_.on_ring(members);
     processing_ = kNobody;
     awaited_ = {};
     held_.release();
@@ -423,6 +424,7 @@ void Node::sync_started() {
 
 void Node::sync_complete(RingId ring, bool all_members_are_motet) {
     verdict_ = all_members_are_motet ? totem::Verdict::synchronised_restart : totem::Verdict::synchronised;
+    stale_view_.on_counted();
     if (totem_.members().size() > 1) held_.on_synchronised_with_others();
     witness_.ask_soon(now_);
     note({Event::Kind::synchronised, ring, {}, {}, {}});

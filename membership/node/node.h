@@ -16,6 +16,7 @@
 #include "membership/detector/ring_monitor.h"
 #include "membership/leases/witness_client.h"
 #include "membership/node/held_step.h"
+#include "membership/node/stale_view.h"
 #include "membership/node/state.h"
 #include "membership/sync/sync.h"
 #include "membership/totem/totem.h"
@@ -252,8 +253,7 @@ private:
     std::size_t ring_size_ = 0;
     Instant now_{};                         // of the present call
     std::uint64_t followed_ = 0;            // Totem's changes of state that the heartbeats know of
-    std::size_t gone_ = 0;                  // members of the last ring that the one being formed lacks
-    Instant gone_at_{};                     // the last of them
+    StaleView stale_view_;
     std::vector<Service*> services_;        // by id; null: nobody serves it here
     struct Holder {
         Service* service;

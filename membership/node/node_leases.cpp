@@ -85,8 +85,9 @@ bool Node::ring_works() const {
 
 // Totem notices silence, but a link that loses most packets can keep it forming rings for ever.
 void Node::detect_failures() {
-    // The clients still take those nodes for members, and nobody fences a member.
-    if (gone_ != 0 && now_ - gone_at_ >= config_.timeout() * 3 / 2 && totem_.considered().size() > 1) {
+    // Nobody fences a node that the clients still take for a member.
+    if (leases_.quorate() && totem_.state() != totem::State::operational &&
+        stale_view_.in_vain_for(now_) >= config_.timeout() * 3 / 2 && totem_.considered().size() > 1) {
         depart(wire::Departure::missing_frames, "no ring has formed since it lost a member");
         return totem_.step_aside(now_, *this);
     }
@@ -144,9 +145,7 @@ void Node::follow_totem() {
     if (leases_.set_counted(counted) && counted && leases_.quorate()) heartbeats_.tell_non_members();
     if (std::exchange(followed_, totem_.changes()) == totem_.changes()) return;
     const std::vector<NodeId> live = totem_.live_members();
-    const auto is_gone = [&](NodeId node) { return !std::ranges::contains(live, node); };
-    const auto gone = static_cast<std::size_t>(std::ranges::count_if(totem_.members(), is_gone));
-    if (std::exchange(gone_, gone) < gone) gone_at_ = now_;
+    stale_view_.on_change(live, totem_.state() != totem::State::operational, now_);
     if (!without_leases()) set_members(live, totem_.considered());
 }
 

@@ -54,6 +54,7 @@ public:
         core_.ask(0, 0, *this);
     }
     bool outdated() const { return in_force_ != file_ || !slots_.holds_only(in_force_) || edit_ != around_.on_disk; }
+    bool holds_two_keys() const { return !slots_.holds_only(in_force_); }
     std::string_view stage() const { return core_.stage(); }
     bool idle() const { return stage() == "none"; }
     const Edit& edit() const { return edit_; }

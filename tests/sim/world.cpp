@@ -64,12 +64,7 @@ void World::run_until(Instant end) {
     while (!over_ && !queue_.empty() && queue_.next() <= end) {
         if (availability_due_ <= queue_.next()) judge_availability();
         promises_.judge(queue_.next());
-        if (const Duration since = queue_.now() - surveyed_at_; since >= plan_.timeout() / 32) {
-            surveyed_at_ = queue_.now();
-            judge_departures(since);
-            await_libknet();
-            count_truth(since);
-        }
+        if (queue_.now() - surveyed_at_ >= plan_.timeout() / 32) survey();
         dispatch(queue_.take());
         if (++history_.figures.events == events_max) {
             history_.violate("E5", "more than %llu events after %lld ms: the cluster is busy with itself",
@@ -78,6 +73,14 @@ void World::run_until(Instant end) {
         }
         if (history_.violations.size() >= History::kViolationsMax) over_ = true;
     }
+}
+
+// What would cost too much after each event is looked at often enough, and before each step.
+void World::survey() {
+    const Duration since = queue_.now() - std::exchange(surveyed_at_, queue_.now());
+    judge_departures(since);
+    await_libknet();
+    count_truth(since);
 }
 
 void World::handle_frame(SimNode& n, ByteView frame) {

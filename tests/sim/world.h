@@ -153,6 +153,7 @@ private:
     void handle_frame(SimNode& n, ByteView frame);
     void handle_time(SimNode& n);
     void run_until(Instant end);
+    void survey();
     // After every call into a node: its events, timer, submissions, and steps that waited for its situation.
     void settle(SimNode& n);
     static std::string describe_frame(ByteView bytes);
@@ -214,6 +215,7 @@ private:
     void judge_watchdog(SimNode& n);
 
     // world_knet.cpp
+    static constexpr Duration kLinkReturnsWithin = seconds(2);
     transport::KnetConfig knet_config(const SimNode& n) const;
     void open_knet(SimNode& n);
     void reconfigure_knet(SimNode& n);
@@ -241,7 +243,6 @@ private:
 
     void judge_flow();
     void finish();                   // heal, E1 to E3 and E5
-    std::uint64_t links_lost() const;
     std::uint64_t gave_up() const;   // how often a node found that it cannot receive
     bool converged(std::string* why);
     bool awaits_witness() const;

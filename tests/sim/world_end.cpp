@@ -46,7 +46,7 @@ void World::finish() {
     }
     // D of the properties: ten token times and five seconds.
     const Duration bound = plan_.longest_token() * 10 + seconds(5);
-    const auto upsets = [this] { return gave_up() + history_.figures.renewed + links_lost(); };
+    const auto upsets = [this] { return gave_up() + history_.figures.renewed; };
     const std::uint64_t upsets_before = upsets();
     const auto wait = [&](auto&& reached, const char* property, Duration most) {
         const Instant limit = queue_.now() + most;
@@ -62,6 +62,9 @@ void World::finish() {
         return !over_;
     };
     if (!wait([&](std::string* why) { return one_key(why); }, "K2", seconds(120))) return;
+    if (!wait([&](std::string* why) { return converged(why); }, "E1", bound)) return;
+    // libknet may still give a link up for pings that were lost before.
+    if (plan_.link.knet != 0) run_until(healed_at_ + kLinkReturnsWithin);
     if (!wait([&](std::string* why) { return converged(why); }, "E1", bound)) return;
     if (!wait([&](std::string* why) { return shows_all_links(why); }, "Truth", bound)) return;
     if (!wait([&](std::string* why) { return views_full(why); }, "E2", bound)) return;
@@ -79,7 +82,7 @@ void World::finish() {
     if (!wait([&](std::string* why) { return markers_delivered(why); }, "E3", bound)) return;
     run_until(queue_.now() + milliseconds(20));
     // A node that heard no messages until the heal may find out after it that it has missed too many, and leave once more.
-    // Nor does it show sooner that libknet takes new packets for duplicates, or gives a link up for pings that it has lost before.
+    // Nor does it show sooner that libknet takes new packets for duplicates.
     std::string why;
     if (const std::uint64_t upsets_once = upsets(); !over_ && upsets_once != upsets_before) {
         if (!wait([&](std::string* reason) { return converged(reason); }, "E1", bound)) return;
@@ -98,14 +101,6 @@ void World::finish() {
 
 bool World::awaits_witness() const {
     return plan_.witness_us != 0 && std::ranges::any_of(nodes_, [](const auto& n) { return n->alive() && n->quorum_ && !n->quorum_->quorate(); });
-}
-
-std::uint64_t World::links_lost() const {
-    std::uint64_t all = 0;
-    for (const auto& n : nodes_)
-        if (n->knet_)
-            for (const transport::LinkState& link : n->knet_->links()) all += link.down_count;
-    return all;
 }
 
 std::uint64_t World::gave_up() const {

@@ -105,6 +105,11 @@ void World::judge_availability() {
     std::set<std::pair<std::uint32_t, std::uint32_t>> kinds;
     for (const auto& n : nodes_)
         if (n->alive()) kinds.emplace(n->keys_->network(), n->keys_->sends());
+    // So may one at which a fault has interrupted a change of the key, when that ends by itself.
+    if (std::ranges::any_of(nodes_, [](const auto& n) { return n->alive() && n->keys_->holds_two_keys(); })) {
+        availability_due_ = due + longest_timeout_;
+        return promises_.available({}, due);
+    }
     if (kinds.size() > 1) return;
     std::vector<NodeId> owed;
     for (const auto& n : nodes_) {

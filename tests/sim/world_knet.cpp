@@ -14,7 +14,6 @@ constexpr std::size_t kPacketsWaitingMax = 8000;  // in the socket of a node tha
 // A measurement that a loss has held up is begun anew twice before its path is blamed, and a dozen links take 1.5 s each
 // time.
 constexpr Duration kBlameWithin = seconds(8);
-constexpr Duration kLinkReturnsWithin = seconds(2);
 
 std::string describe_order(const knet::Order& order) {
     const auto name = [](knet::LinkId id) { return "link " + std::to_string(id.link) + " to " + std::to_string(id.peer); };
@@ -113,11 +112,13 @@ void World::await_libknet() {
     for (const auto& n : nodes_) {
         if (!n->knet_ || !runs(*n)) continue;
         const Instant failed = plan_.link.duplicate != 0 ? n->knet_->measurement_failed_at() : Instant{};
-        if (now - std::max(calm_from_, failed) > kLinkReturnsWithin) continue;
+        const Instant latest = std::max(calm_from_, failed) + kLinkReturnsWithin;
+        if (now > latest) continue;
+        const Instant until = std::min(now + longest_timeout_, latest) + longest_timeout_;
         for (const auto& other : nodes_) {
             if (other == n || !runs(*other) || network_.is_dead(n->id_, other->id_)) continue;
             if (!list_each_other(*n, *other) || n->knet_->uses_a_link_to(other->id_)) continue;
-            n->unlinked_until_ = other->unlinked_until_ = now + longest_timeout_;
+            for (SimNode* end : {n.get(), other.get()}) end->unlinked_until_ = std::max(end->unlinked_until_, until);
             excepted = true;
         }
     }

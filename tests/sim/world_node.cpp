@@ -541,6 +541,7 @@ void World::take_step(const Step& step) {
     if (step.act != Act::partition && step.act != Act::heal && step.act != Act::limit_network && !about_witness && !in_range(step.node)) return;
     if (about_client && (step.client < 1 || step.client > plan_.clients_per_node)) return;
     trace("step: %s", to_text(step).c_str());
+    if (!about_client) survey();
     const bool lasts = step.act == Act::pause || step.act == Act::hang || step.act == Act::roll_back || step.act == Act::replace_membership;
     const Duration length = lasts ? microseconds(static_cast<std::int64_t>(step.a)) : Duration{};
     const bool may_stall = step.act != Act::pause && step.act != Act::roll_back && length > plan_.token();

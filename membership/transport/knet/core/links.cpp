@@ -178,7 +178,7 @@ bool Links::follow_traffic(Peer& peer, Link& link, const Sample& sample, Instant
     const LinkState::Kind& data = sample.kinds[Sample::kData];
     const StaleNumbers::Counts counts{data.rx_packets, data.rx_bytes, sample.frames};
     if (!sample.reachable) {
-        peer.stale.unreachable();
+        peer.stale.unreachable(now);
     } else if (traffic.data) {
         peer.stale.on_look(*traffic.data, counts, now);
     }
@@ -244,7 +244,7 @@ void Links::doubt(NodeId id, Instant now, Instant session_since) {
     const auto found = peers_.find(id);
     if (found == peers_.end()) return;
     Peer& peer = found->second;
-    peer.stale.trouble(now);
+    peer.stale.trouble(now, session_since);
     if (config_.mode == Mode::active || peer.links.size() < 2 || !peer.detour.doubt(now, session_since)) return;
     say(log::Level::warning, "packets to or from node " + std::to_string(id) +
                                  " get lost again and again, so all links to that node are used for " +

@@ -89,6 +89,9 @@ TEST_F(KnetLinks, PartsOfLongFramesAndRareDuplicatesAreNotTakenForARestart) {
     links_.doubt(2, now_, {});
     receive(500, 415, 0);
     EXPECT_FALSE(ordered<RenewLink>());
+    receive(100, 100, 50);
+    EXPECT_FALSE(ordered<RenewLink>());
+    links_.doubt(2, now_, now_);
     receive(100, 100, 90);
     EXPECT_FALSE(ordered<RenewLink>());
     receive(100, 100, 50);
