@@ -2,6 +2,7 @@
 #pragma once
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "libs/ipc/server.h"
 
@@ -51,10 +52,17 @@ struct Server::Client {
     std::uint64_t lag_progress = 0;  // when it was last seen to move
     Instant lag_moved{};
     bool reads = false;              // as watch_laggards() has judged last
+    Instant lag_seen = kNever;       // when it first found this backlog
+    bool stands_still = false;       // for longer than any reader may pause
     std::size_t local_excess = 0;    // bytes that this node's senders have added to the backlog, beyond their share
     Instant overrun_since = kNever;  // by those
     Instant slow_since = kNever;
     std::set<std::uint32_t> fed_by;   // limited users, since its backlog was last empty
+
+    // When room is short, the greatest goes. One long message can put a good reader further behind than many that hang.
+    std::pair<bool, std::size_t> blame(const Limits& limits) const {
+        return {stands_still || backlog->bytes() > limits.paced(), backlog->bytes()};
+    }
 };
 
 }  // namespace motet::ipc

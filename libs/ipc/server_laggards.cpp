@@ -29,9 +29,9 @@ void Server::watch_laggards(Instant now) {
     for (std::size_t i = 0; i < lagging_.size();) {
         Client& client = *lagging_[i];
         if (client.backlog->empty()) {
-            client.lagging = false;
+            client.lagging = client.stands_still = false;
             client.fed_by.clear();
-            client.slow_since = client.overrun_since = kNever;
+            client.slow_since = client.overrun_since = client.lag_seen = kNever;
             lagging_[i] = lagging_.back();
             lagging_.pop_back();
             continue;
@@ -41,6 +41,8 @@ void Server::watch_laggards(Instant now) {
         if (const std::uint64_t progress = client.progress(); std::exchange(client.lag_progress, progress) != progress)
             client.lag_moved = now;
         client.reads = now - client.lag_moved < limits_.patience(client.backlog->bytes());
+        client.lag_seen = std::min(client.lag_seen, now);
+        client.stands_still = now - std::max(client.lag_moved, client.lag_seen) > limits_.pause_max;
         const bool slow = client.backlog->bytes() > limits_.paced() / (client.slow_since != kNever ? 8 : 4);
         client.slow_since = slow ? std::min(client.slow_since, now) : kNever;
         const bool moves = slow && client.reads;
@@ -76,7 +78,7 @@ void Server::watch_laggards(Instant now) {
     next_watch_ = lagging_.empty() ? kNever : now + limits_.lag_watch;
 }
 
-// Those that are furthest behind go first, as the others may share their events.
+// Those that are most to blame go first, as the others may share their events.
 void Server::enforce_backlog_shares() {
     if (pool_.bytes() <= pools::kBacklog.user) return;
     const auto beyond_share = [this](const Client* client) {
@@ -85,14 +87,14 @@ void Server::enforce_backlog_shares() {
     };
     std::vector<Client*> suspects;
     std::ranges::copy_if(lagging_, std::back_inserter(suspects), beyond_share);
-    std::ranges::sort(suspects, std::greater(), [](const Client* client) { return client->backlog->bytes(); });
+    std::ranges::sort(suspects, std::greater(), [this](const Client* client) { return client->blame(limits_); });
     for (Client* client : suspects)
         if (beyond_share(client)) give_up(*client);
 }
 
-// Whoever holds most goes, not whoever asks last; and a limited user before any admin.
+// Whoever is most to blame goes, not whoever asks last; and a limited user before any admin.
 Server::Client& Server::first_to_go(Client& asking) {
-    const auto rank = [](const Client& client) { return std::pair(client.conn.limited, client.backlog->bytes()); };
+    const auto rank = [this](const Client& client) { return std::pair(client.conn.limited, client.blame(limits_)); };
     Client* first = &asking;
     for (Client* other : lagging_)
         if (!other->closing && !other->backlog->empty() && rank(*other) > rank(*first)) first = other;

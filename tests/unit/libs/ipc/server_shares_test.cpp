@@ -1,5 +1,6 @@
 // What limited clients and slow readers may cost the others.
 #include <deque>
+#include <ranges>
 
 #include "tests/unit/libs/ipc/scripted_client.h"
 
@@ -177,10 +178,10 @@ protected:
     static constexpr std::size_t kPart = kRing / 4;
 
     // The first piece names the reader, and the second has the cause in every byte.
-    void tell_all(std::uint64_t cause, std::size_t length = kPart) {
+    void tell_all(std::uint64_t cause, std::size_t length = kPart, std::size_t skipped = 0) {
         const Bytes bytes(length, static_cast<std::uint8_t>(cause));
         const AlikeEvents alike(*server, Alike::but_for_first_piece);
-        for (const ScriptedClient& client : clients) {
+        for (const ScriptedClient& client : clients | std::views::drop(skipped)) {
             const auto name = static_cast<std::uint8_t>(client.id());
             const std::array<ByteView, 2> pieces{ByteView(&name, 1), bytes};
             server->event(client.id(), 1, cause, pieces);
@@ -245,6 +246,23 @@ TEST_F(Crowd, OfThoseThatShareEventsTheOneThatReadsNothingGoes) {
         for (std::size_t i = 1; cause % 4 == 0 && i < clients.size(); ++i) read(clients[i]);
     }
     EXPECT_EQ(service.closed, std::vector<ConnId>{1});
+}
+
+TEST_F(Crowd, ThoseThatHaveLongStoodStillMakeRoomForAMessageThatIsLongerThanTheirBacklogs) {
+    start({.backlog_total = 40 * kPart});
+    constexpr ConnId kStill = 12;
+    for (ConnId conn = 1; conn <= kStill; ++conn) {
+        add(false);
+        const std::size_t end = server->backlog_bytes() + 3 * kPart;
+        for (std::uint64_t cause = 1; server->backlog_bytes() < end; ++cause) event(conn, cause, kPart);
+    }
+    for (int i = 0; i < 2; ++i, now = now + seconds(4)) round();
+    for (int i = 0; i < 3; ++i) add(false);
+    for (std::uint64_t cause = 100; cause < 116; ++cause) {
+        tell_all(cause, kPart, kStill);
+        round();
+    }
+    for (const ScriptedClient& client : clients | std::views::drop(kStill)) EXPECT_TRUE(server->open(client.id()));
 }
 
 TEST_F(Crowd, ManyShortBacklogsHoldAllGroupsBeforeThePoolIsFull) {
