@@ -63,7 +63,8 @@ public:
         const std::int64_t due = std::max<std::int64_t>(engine_->deadline(), 0);
         return due > kNever.ns / 2 ? kNever : Instant{due} + loop::lead_over_monotonic();
     }
-    Instant own_time(Instant now) const override { return now - loop::lead_over_monotonic(); }
+    // It is read anew, because a pause while the lead is measured would make a converted time go back.
+    Instant own_time(Instant) const override { return loop::read_clock(CLOCK_MONOTONIC); }
     void on_time(Instant now) override { engine_->on_time(now.ns); }
     bool synchronised() const override { return synchronised_; }
     std::string status_json() override {

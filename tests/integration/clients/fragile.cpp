@@ -1,5 +1,5 @@
 // A service with two requests that no engine should have: one ends the process, one never comes back. The third counts, exactly once
-// each; its state outlives the process.
+// each; its state outlives the process. The fourth sets many deadlines, and answers how often it was told a time before one.
 #include <motet/service/service.h>
 
 #include <cstdlib>
@@ -10,7 +10,7 @@ using namespace motet::service;
 
 namespace {
 
-enum Request : std::uint16_t { kCount = 1, kAbort = 2, kLoop = 3 };
+enum Request : std::uint16_t { kCount = 1, kAbort = 2, kLoop = 3, kTick = 4 };
 
 class Fragile final : public Engine {
 public:
@@ -25,11 +25,19 @@ public:
         if (type == kAbort) std::abort();
         if (type == kLoop)
             for (volatile unsigned spin = 0;;) spin = spin + 1;
+        if (type == kTick) return void(ticks_ = {.connection = connection, .request = request, .left = 1'000'000});
         const std::uint64_t count = ++counts_[connection];
         std::uint8_t bytes[sizeof count];
         std::memcpy(bytes, &count, sizeof count);
         host_.reply(connection, request, bytes);
         host_.event(connection, kCount, bytes);
+    }
+    std::int64_t deadline() const override { return ticks_.left != 0 ? ticks_.due : INT64_MAX; }
+    void on_time(std::int64_t now) override {
+        if (ticks_.left == 0) return;
+        if (now < ticks_.due) ++ticks_.early;
+        ticks_.due = now + 1;
+        if (--ticks_.left == 0) host_.reply(ticks_.connection, ticks_.request, {reinterpret_cast<const std::uint8_t*>(&ticks_.early), sizeof ticks_.early});
     }
     bool save(std::vector<std::uint8_t>& out) const override {
         for (const auto& [connection, count] : counts_) {
@@ -51,6 +59,11 @@ public:
 private:
     Host& host_;
     std::map<Connection, std::uint64_t> counts_;
+    struct {
+        Connection connection = 0;
+        std::uint64_t request = 0, left = 0, early = 0;
+        std::int64_t due = 0;
+    } ticks_;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
-// fragile_client count | abort | loop: a client of tests/integration/clients/fragile.
+// fragile_client count | abort | loop | tick: a client of tests/integration/clients/fragile.
 // count: asks until SIGTERM; every answer and every event must be the next number. Prints the number and the longest wait.
 // abort, loop: counts to three, then asks for what kills; 0 if it was cut off for it.
+// tick: prints how often the service was told a time before its deadline.
 #include <motet/service/client.h>
 #include <poll.h>
 
@@ -62,6 +63,10 @@ int main(int argc, char** argv) {
         if (const std::string bad = count(*client, number, heard); !bad.empty()) return std::fprintf(stderr, "%s\n", bad.c_str()), 1;
         longest = std::max(longest, now_ms() - before);
         poll(nullptr, 0, 1);
+    }
+    if (std::vector<std::uint8_t> reply; what == "tick") {
+        if (client->call(4, {}, reply) != Client::Outcome::ok) return 1;
+        return std::printf("%llu early\n", static_cast<unsigned long long>(number_of(reply))), 0;
     }
     if (what != "count") {
         std::vector<std::uint8_t> reply;

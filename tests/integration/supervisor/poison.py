@@ -50,6 +50,8 @@ def main():
     with Cluster(1, options=("--hang-ms", "1000"), extra=extra) as area:
         node = area.nodes[0]
         checks.that("the service is ready", wait_for("it", lambda: child(node, "fragile").get("state") == "ready", 20), node.log()[-1500:])
+        said = node.run("fragile_client", "tick").stdout
+        checks.that("its time never goes back, however the process is interrupted", said.endswith("\n0 early\n"), said)
         poison(checks, node, "abort", "with the last words")
         poison(checks, node, "loop", "as SIGABRT of one that hung")
         hung = node.events(process="fragile", kind="hung")
