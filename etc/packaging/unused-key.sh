@@ -30,16 +30,18 @@ start_command() {
     done
 }
 
-# The file that this command names, if any.
+# The file and the node that this command names, if any. The parser refuses a file in which it cannot tell its own node.
 named_file() {
     start_command | sed -En '/^(-[fprtv]*c|--co[nfig]*)$/ { n; p; d }; s/^(-[fprtv]*c|--co[nfig]*=)//p' | tail -n 1
 }
+named_node() { start_command | sed -En '/^--n[ode]*$/ { n; p; d }; s/^--n[ode]*=//p' | tail -n 1; }
 
 # What the parser PROGRAM makes of the file of a start, as KEY=VALUE on each line. Nothing comes of a file that no start would take,
 # and "unread" if the parser cannot tell now. A snapshot has a head of 16 bytes, and two lengths before each key and its value.
 settings_by() {
-    config=$(named_file)
-    (cd / && "$1" ${config:+--config "$config"} --check --as-start --snapshot-fd 3 3>&1 >/dev/null 2>&1 || [ $? = 1 ] || echo) |
+    config=$(named_file) node=$(named_node)
+    (cd / && "$1" ${config:+--config "$config"} ${node:+--node "$node"} --check --as-start --snapshot-fd 3 3>&1 >/dev/null 2>&1 ||
+        [ $? = 1 ] || echo) |
         od -An -v -tu1 | LC_ALL=C awk -v little="$(printf '\1\0' | od -An -tu2)" '
         function number(size,   i, n) { for (i = 0; i < size; i++) n = n * 256 + byte[at + (little + 0 == 1 ? size - 1 - i : i)]; at += size; return n }
         function text(size,   s) { for (; size > 0 && at < count; size--) { s = s (byte[at] < 32 ? "?" : sprintf("%c", byte[at])); at++ }; return s }

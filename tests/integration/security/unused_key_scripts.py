@@ -27,9 +27,16 @@ def succeeds(command: str, **variables: str) -> bool:
 
 
 def held(
-    words: str = "-c FILE", variables: str = "", options: str = "", opening: str = "totem {", lines: str = "", name: str = "a.conf"
+    words: str = "-c FILE",
+    variables: str = "",
+    options: str = "",
+    opening: str = "totem {",
+    lines: str = "",
+    name: str = "a.conf",
+    addresses: tuple[str, ...] = ("127.0.0.1",),
 ) -> bool:
-    nodes = "nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n}\n"
+    nodes = "".join(f"node {{\nnodeid: {n}\nring0_addr: {address}\n}}\n" for n, address in enumerate(addresses, 1))
+    nodes = f"nodelist {{\n{nodes}}}\n"
     file = folder / name
     file.write_text(f"{opening}\nversion: 2\ncluster_name: silent\nkeyfile: {folder}/key\n{lines}}}\n{nodes}", encoding="utf-8")
     words, variables, options = (text.replace("FILE", str(file)) for text in (words, variables, options))
@@ -59,6 +66,8 @@ with tempfile.TemporaryDirectory() as path:
     checks.that("among other options", held("$MINE", "MINE=-f", 'MINE="-p \\\n -fc FILE"\n'))
     checks.that("with a space in its name", held("-c ${CONF}", '"CONF=FILE"', name="a b.conf"))
     checks.that("the last name counts", not held("-c FILE $MORE", '"MORE=-c /nonexistent"'))
+    for words in ("-c FILE --node 2", "--node=9 --no=2 -c FILE"):
+        checks.that(f"{words} chooses among nodes of this machine", held(words, addresses=("127.0.0.2", "127.0.0.3")))
     checks.that("a parser that cannot tell holds the node back", succeeds("has_unused_key /nonexistent"))
     if succeeds("command -v dpkg >/dev/null"):
         checks.that("an unknown engine may have sent clear text, as a purged 0.8 has", marked("") and marked("0.8.0"))
