@@ -8,6 +8,7 @@ namespace motet::sim {
 
 bool World::has_left(const SimNode& member, const SimNode& reader) {
     if (!member.alive() || member.paused_ || member.booting()) return true;
+    if (member.id_ == reader.id_) return false;
     const Promises::Notice& read = promises_.read(reader.id_);
     const totem::Totem& totem = member.node_->totem();
     if (totem.ring().seq > read.ring.seq && !std::ranges::contains(totem.members(), reader.id_)) return true;
@@ -31,7 +32,7 @@ void World::judge_departures(Duration since_last) {
         const Promises::Notice& read = promises_.read(n->id_);
         const bool stands_still = n->alive() && (promises_.stands_still(n->id_) || (runs(*n) && count_waits(*n)));
         if (!stands_still) history_.figures.judged.departure += static_cast<std::uint64_t>(since_last.us());
-        const auto is_gone = [&](NodeId id) { return id != n->id_ && has_left(at(id), *n); };
+        const auto is_gone = [&](NodeId id) { return has_left(at(id), *n); };
         const auto gone = n->alive() && read.quorate ? std::ranges::count_if(read.members, is_gone) : 0;
         const bool other_ring = std::exchange(n->ring_read_, read.ring) != read.ring;
         if (std::exchange(n->gone_, gone) < gone || gone == 0 || other_ring)
