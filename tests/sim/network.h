@@ -43,6 +43,7 @@ public:
     bool carries(NodeId from, NodeId to, std::uint32_t loss);
     // When a packet of knet was last lost or repeated on this path; zero: never.
     Instant failed_at(NodeId from, NodeId to) { return link(from, to).failed_at; }
+    void note_failure(NodeId from, NodeId to) { link(from, to).failed_at = queue_.now(); }
     std::uint64_t frames() const { return frames_; }
 
 private:

@@ -136,7 +136,9 @@ void World::count_truth(Duration since_last) {
 void World::take_packet(SimNode& n, const Packet& packet) {
     const std::uint64_t mistaken = n.knet_->mistaken();
     n.knet_->on_packet(packet);
-    history_.figures.mistaken += n.knet_->mistaken() - mistaken;
+    if (n.knet_->mistaken() == mistaken) return;
+    ++history_.figures.mistaken;
+    network_.note_failure(packet.from, n.id_);  // Nobody can tell this loss from one on the path.
 }
 
 void World::on_packet(SimNode& n, const std::shared_ptr<const Packet>& packet) {
