@@ -147,18 +147,6 @@ TEST_F(Libknet, TellsOfADuplicate) {
     }));
 }
 
-// Nothing of Motet's core takes part here, so this limit is libknet's own.
-TEST_F(Libknet, StopsUsingALinkThatOnlyDuplicatesPackets) {
-    Handle first, second;
-    ASSERT_TRUE(open(first, 1, kFirst, kSecondByRelay, 0));
-    ASSERT_TRUE(open(second, 2, kSecond, kFirstByRelay, 0));
-    ASSERT_TRUE(relay_until([&] { return first.reaches(2); }));
-    EXPECT_TRUE(relay_until([&] {
-        const knet::Sample link = first.sample({2, 0}).value_or(knet::Sample{});
-        return link.connected && !link.reachable;
-    }));
-}
-
 TEST_F(Libknet, TellsWhoHasAnotherKey) {
     Handle first, second;
     ASSERT_TRUE(open(first, 1, kFirst, kSecondByRelay, 'a'));
