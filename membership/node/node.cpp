@@ -314,7 +314,8 @@ void Node::regular(RingId ring, std::span<const NodeId> members, std::span<const
     note({Event::Kind::regular, ring, {members.begin(), members.end()}, {}, {joined.begin(), joined.end()}});
     if (members.size() > 1) first_ = false;
     if (is<Withdrawn>()) state_ = Member();
-    if (lost_members_) doubt_disk(ring, members);
+    // Members that are a quorum by themselves are about to count it, and must not be reset meanwhile.
+    if (lost_members_ && !(config_.rule.is_majority(members) && config_.rule.is_quorum(members, false))) doubt_disk();
     ring_monitor_.ring_begins(std::exchange(ring_size_, members.size()) == members.size() && joined.empty(), now_);
     leases_.ring_formed(joined);
     stale_view_.on_ring(members);

@@ -118,6 +118,7 @@ public:
     bool under_sbd() const { return under_sbd_; }
     // As in wire::LeaseTable, but also without sbd, which may come later. While it is not 0, the disk is to be tried with a write.
     std::uint64_t disk_doubted_since() const { return disk_doubted_since_; }
+    Instant disk_doubted_at() const { return disk_doubted_at_; }    // Only a write that begins later counts.
     void on_disk_written(Instant now);
     // The ring sequence that this node's disk has. Returns whether enough disks have that of the present ring.
     bool on_stored(std::uint64_t seq) {
@@ -195,7 +196,7 @@ private:
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
     bool trusts_stranger(NodeId node) override { return heartbeats_.detector(now_).trusts_stranger(node); }
     bool steps_aside(std::span<const NodeId> suspects) override;
-    void leaves_for_missing_frames() override { depart(wire::Departure::missing_frames); }
+    void leaves_for_missing_frames() override { leave_for_frames({}); }
     void lease_table(const wire::LeaseTable& table) override;
     void granted(NodeId to, Instant until) override { transport_.store_grant(to, until); }
 
@@ -212,6 +213,7 @@ private:
     void on_heartbeat(ByteView frame);
     void note_kind(ByteView frame);
     void depart(wire::Departure reason, std::string detail = {});
+    void leave_for_frames(std::string detail);
     void stay_alone(Instant until, wire::Departure reason, std::string detail);
     bool ring_works() const;
     void detect_failures();
@@ -219,7 +221,7 @@ private:
     void set_members(std::span<const NodeId> members, std::span<const NodeId> considered);
     void take_quorum_state(const wire::QuorumState& state);
     void ask_witness();
-    void doubt_disk(RingId ring, std::span<const NodeId> members);
+    void doubt_disk();
     // rollback.cpp
     void on_rollback(std::uint64_t highest_seen);
     void begin_session();
@@ -284,6 +286,7 @@ private:
     bool first_ = true;                     // no ring with others yet
     bool lost_members_ = false;             // in the last change of the ring
     std::uint64_t disk_doubted_since_ = 0;
+    Instant disk_doubted_at_;
     bool under_sbd_ = false;
 };
 

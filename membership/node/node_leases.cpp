@@ -88,7 +88,7 @@ void Node::detect_failures() {
     // Nobody fences a node that the clients still take for a member.
     if (leases_.quorate() && totem_.state() != totem::State::operational &&
         stale_view_.in_vain_for(now_) >= config_.timeout() * 3 / 2 && totem_.considered().size() > 1) {
-        depart(wire::Departure::missing_frames, "no ring has formed since it lost a member");
+        leave_for_frames("no ring has formed since it lost a member");
         return totem_.step_aside(now_, *this);
     }
     if (!ring_works()) {
@@ -104,6 +104,13 @@ void Node::detect_failures() {
 void Node::depart(wire::Departure reason, std::string detail) {
     heartbeats_.depart(reason, now_);
     departure_ = {reason, std::move(detail)};
+}
+
+// Back at once, the node would break the others' new ring up before they have counted it, again and again.
+void Node::leave_for_frames(std::string detail) {
+    const bool counted = totem_.state() == totem::State::operational && sync_.complete();
+    if (!counted && !heartbeats_.closed()) heartbeats_.stay_alone(now_ + config_.timeout());
+    depart(wire::Departure::missing_frames, std::move(detail));
 }
 
 void Node::stay_alone(Instant until, wire::Departure reason, std::string detail) {
@@ -210,10 +217,9 @@ void Node::lease_table(const wire::LeaseTable& leases) {
 
 // As long as its queries are answered, sbd learns of a lost quorum only from Pacemaker. That needs the disk, so on a node
 // that has lost its disk with its quorum, the reset would come after the others have assumed it.
-// Members that are a quorum by themselves are about to count it, and must not be reset meanwhile.
-void Node::doubt_disk(RingId ring, std::span<const NodeId> members) {
-    if (config_.rule.is_majority(members) && config_.rule.is_quorum(members, false)) return;
-    disk_doubted_since_ = ring.seq;
+void Node::doubt_disk() {
+    disk_doubted_since_ = totem_.ring().seq;
+    disk_doubted_at_ = now_;
     if (under_sbd_) leases_.publish(now_, false);
 }
 
@@ -239,7 +245,9 @@ void Node::on_quorum_state(const wire::QuorumState& state, Instant now) {
         stay_alone(now + config_.stay_alone, wire::Departure::stalled,
                    "it stays alone for " + std::to_string(config_.stay_alone.ms()) +
                        " ms, so that the resources on this node stop");
+    const bool was_quorate = leases_.quorate();
     take_quorum_state(state);
+    if (was_quorate && !leases_.quorate()) doubt_disk();
     witness_.ask_soon(now);
     after_step(now);
 }

@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kPagesPerLink = milliseconds(60), kPagesEveryMax = milliseconds(1500);
 constexpr Duration kTurnMax = milliseconds(100);  // a longer turn of the loop was held up
 constexpr Duration kReasonMax = seconds(1);       // after a node has left, for its heartbeat that says why
-constexpr Duration kWriteLate = seconds(1);       // after a ring has formed, for the write that tries the disk
+constexpr Duration kWriteLate = seconds(1);       // for the write that tries the disk
 
 std::string list(std::span<const NodeId> nodes) {
     std::string out;
@@ -110,11 +110,11 @@ void Reporting::tell_departures(Instant now) {
 }
 
 void Reporting::tell_of_wait(Instant now) {
-    const std::uint64_t doubted = node_.under_sbd() ? node_.disk_doubted_since() : 0;
-    if (doubted != 0 && now > formed_at_ + kWriteLate && std::exchange(disk_told_, doubted) != doubted)
+    const Instant doubted = node_.under_sbd() && node_.disk_doubted_since() != 0 ? node_.disk_doubted_at() : kNever;
+    if (doubted <= now - kWriteLate && std::exchange(disk_told_, doubted) != doubted)
         MOTET_LOG(error,
-                  "this node has lost peers, and its state directory takes no write: until it does, sbd gets no answer "
-                  "without a new quorum, and may reset this machine");
+                  "this node has lost peers or quorum, and its state directory takes no write: until it does, sbd gets "
+                  "no answer without a new quorum, and may reset this machine");
     const node::Node::Wait wait = node_.wait(now);
     const bool lasted = long_waits_.lasts();
     if (long_waits_.is_news(wait, now)) {

@@ -78,7 +78,7 @@ private:
     Instant formed_at_;          // of the present ring
     totem::State told_state_{};  // in a debug line
     bool ready_sent_ = false;
-    std::uint64_t disk_told_ = 0;
+    Instant disk_told_;
 };
 
 }  // namespace motet

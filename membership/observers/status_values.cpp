@@ -75,6 +75,10 @@ void write_link(metrics::ValueWriter& out, const transport::LinkState& l) {
     Keys key("stats.knet.node" + std::to_string(l.peer) + ".link" + std::to_string(l.link) + ".");
     out.u8(key("enabled"), l.enabled);
     out.u8(key("connected"), l.connected);
+    if (l.beside) {
+        out.u8(key("connected_", l.over), l.connected);
+        out.u8(key("connected_", l.beside->over), l.beside->connected);
+    }
     out.u32(key("mtu"), l.mtu);
     out.u32(key("latency_ave"), l.latency_us);
     out.u32(key("latency_min"), l.latency_min_us);

@@ -42,7 +42,7 @@ void Process::follow_disk() {
                   ring_file_->path().c_str(), std::strerror(failure));
     ring_file_->store_lease(node_->leases().length_to_store(now_));
     node_->on_stored_length(ring_file_->stored_lease());
-    if (const std::uint64_t ring = node_->disk_doubted_since(); ring != 0 && ring_file_->answers(ring))
+    if (node_->disk_doubted_since() != 0 && ring_file_->answers(static_cast<std::uint64_t>(node_->disk_doubted_at().ns)))
         node_->on_disk_written(now_);
     if (node_->on_stored(ring_file_->stored())) ring_stored_ = node_->totem().ring().seq;
     if (WorkerLink* const link = links_->serving(sync::kQuorum)) link->tell_stored(ring_stored_);

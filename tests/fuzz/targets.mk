@@ -56,7 +56,7 @@ LIBS_udps_fuzz := -lcrypto
 LIBS_texts_fuzz := -lcrypto
 
 # Of these rooms only a part; of all others everything but what only a program needs.
-PART_libs/ipc := backlog overflow server server_laggards server_output
+PART_libs/ipc := backlog event_pool overflow server server_laggards server_output
 PART_libs/worker := journal requests start
 PART_tests/fuzz := exercise
 PART_membership/trial := probe trial

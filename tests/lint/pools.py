@@ -14,7 +14,7 @@ NO_POOLS = {
     "filled by admins alone": "SubsystemKeys Pending Told Tries Repeats Voters",
     "filled by all nodes of a ring": "Processes GroupMembers Assembling",
     "nobody is refused at it": "Watched Warm Closed Waiting WhileSyncing",
-    "a time": "OwnMessage Read Step Hold Pause Orphan Wait OldDecision Delivering Readers",
+    "a time": "OwnMessage Read Step Hold Pause Orphan Wait OldDecision Delivering Delivery Readers",
 }
 
 

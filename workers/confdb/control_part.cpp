@@ -156,9 +156,38 @@ void ControlPart::on_successor(const config::Snapshot& in_force, bool compare) {
     if (!compare || in_force.entries() != settings_.config.entries()) on_configuration(live_.with_pending(in_force));
 }
 
+bool ControlPart::runs_dlm() const {
+    return std::ranges::any_of(pages_.read(), [](const auto& each) {
+        return each.first.starts_with("stats.ipcs.") && each.first.ends_with(".procname") && each.second == Value::text("dlm_controld");
+    });
+}
+
+// The transport that a node keeps of its two, if that does not reach a peer which the other one reaches; or null.
+const char* ControlPart::kept_transport_that_is_down(const config::Snapshot& merged) const {
+    const config::TotemSettings before = config::derive(config::as_written(settings_.config)), after = config::derive(config::as_written(merged));
+    if (!before.next_udps || after.next_udps) return nullptr;
+    const char* const kept = after.transport == config::Transport::udps ? "udps" : "knet";
+    const ValueMap& all = pages_.read();
+    for (const config::NodeSettings& node : before.nodes) {
+        bool reached = false, stays = false;
+        for (unsigned number = 0; number < node.addresses.size(); ++number) {
+            const std::string key = "stats.knet.node" + std::to_string(node.id) + ".link" + std::to_string(number) + ".connected";
+            const auto either = all.find(key), own = all.find(key + "_" + kept);
+            if (either == all.end() || own == all.end()) continue;
+            reached |= either->second.integer() != 0;
+            stays |= own->second.integer() != 0;
+        }
+        if (reached && !stays) return kept;
+    }
+    return nullptr;
+}
+
 // A link that keeps its port joins the restarted node to a peer only if it is up.
 std::string ControlPart::parting_keys(const config::Snapshot& merged) const {
-    std::string keys = config::keys_that_part_at_restart(settings_.config, merged);
+    const bool dlm = runs_dlm();
+    std::string keys = config::keys_that_part_at_restart(settings_.config, merged, 0, dlm);
+    if (const char* const kept = kept_transport_that_is_down(merged); keys.empty() && kept != nullptr)
+        keys = std::string("totem.transport_next (while ") + kept + " does not reach a node)";
     links_ = nullptr;  // they are read anew
     std::set<std::uint8_t> outages;
     for (const config::NodeSettings& node : config::derive(settings_.config).nodes) {
@@ -169,7 +198,7 @@ std::string ControlPart::parting_keys(const config::Snapshot& merged) const {
     }
     for (const std::uint8_t down : outages) {
         if (!keys.empty()) break;
-        keys = config::keys_that_part_at_restart(settings_.config, merged, down);
+        keys = config::keys_that_part_at_restart(settings_.config, merged, down, dlm);
         if (!keys.empty()) keys += " (while another link is down)";
     }
     return keys;

@@ -44,6 +44,8 @@ public:
     void on_successor(const config::Snapshot& in_force, bool compare);
 
 private:
+    bool runs_dlm() const;
+    const char* kept_transport_that_is_down(const config::Snapshot& merged) const;
     std::string parting_keys(const config::Snapshot& merged) const;
     // cfg::Output
     void submit(ByteView message, Guarantee guarantee) override;

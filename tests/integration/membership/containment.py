@@ -158,6 +158,22 @@ def without_disk_and_quorum(checks):
         wait_for("an answer to sbd's query", lambda: answers_sbd(cluster, node), 30)
 
 
+def majority_without_quorum(checks):
+    """By the file two of three are a quorum, but more votes are expected now."""
+    with cluster_of(3) as cluster:
+        node, witness = cluster.node(3), watch(cluster)[2]
+        join(cluster, SBD)
+        cluster.node(1).run("corosync-quorumtool", "-e", 5)
+        tracer = hang_disk(node)
+        checks.that("a quorate node without a disk answers sbd", answers_sbd(cluster, node))
+        cluster.node(1).kill()
+        wait_for("a ring of the two", lambda: witness.last().members == (2, 3), 30)
+        wait_not_quorate(witness)
+        wait_for("no answer once quorum has gone", lambda: not answers_sbd(cluster, node), 10)
+        tracer.kill()
+        wait_for("an answer to sbd's query", lambda: answers_sbd(cluster, node), 30)
+
+
 def answers_sbd(cluster, node):
     ask = "import ctypes as c; v, h = c.CDLL('libvotequorum.so.8'), c.c_uint64(); assert v.votequorum_initialize(c.byref(h), None) == 1; "
     return cluster.must(node.number, sys.executable, "-c", ask + "print(v.votequorum_getinfo(h, 0, c.create_string_buffer(4096)))") == "1\n"
@@ -201,6 +217,7 @@ def main():
         slow_disks(checks)
         slow_start(checks)
         without_disk_and_quorum(checks)
+        majority_without_quorum(checks)
     else:
         print("skip - slow disks: needs root and strace")
     checks.end()

@@ -2,6 +2,7 @@
 """A reload leaves no trap for a later restart. Keys that wait for one work in a ring with both values, or the reload is refused with steps
 that work. tests/unit/reader/restart_keys_test.cpp judges each of these keys."""
 
+import shutil
 import sys
 from pathlib import Path
 
@@ -52,6 +53,23 @@ def refused(checks: Checks, cluster: Cluster, old: str, new: str) -> None:
     works(checks, cluster, "after a stop of all")
 
 
+def last_transport(checks: Checks) -> None:
+    """Only udps reaches the peer, so a restart without it would cut the node off."""
+    with Cluster("mm", transport="both") as cluster:
+        cluster.wait_members(2)
+        cluster.must(2, "nft", "table inet t { chain in { type filter hook input priority 0; udp dport 5405 drop; }; }")
+
+        def knet_is_down() -> bool:
+            return "= 0" in cluster.node(1).run("corosync-cmapctl", "-m", "stats", "stats.knet.node2.link0.connected_knet").stdout
+
+        wait_for("knet to be down", knet_is_down, 30)
+        for node in cluster.nodes:
+            path = Path(node.config)
+            path.write_text("".join(line for line in path.read_text().splitlines(True) if "transport_next" not in line))
+        done = cluster.node(1).run("corosync-cfgtool", "-R")
+        checks.that("the only transport that works is not dropped", done.returncode != 0 and "knet does not reach" in done.stderr, done)
+
+
 def main() -> None:
     checks = Checks()
     with Cluster(3, "udpu", extra=QUORUM) as cluster:
@@ -61,10 +79,12 @@ def main() -> None:
     if has_knet():
         with Cluster(3, "knet", extra=QUORUM) as cluster:
             text = Path(cluster.config).read_text()
-            both_values(checks, cluster, "zstd", with_totem(text, "knet_compression_model: zstd", "link_mode: active", "netmtu: 1500"), 3)
+            both_values(checks, cluster, "zstd", with_totem(text, "knet_compression_model: zstd", "link_mode: active", "rrp_mode: active"), 3)
             level = with_totem(text, "knet_compression_model: zlib", "knet_compression_level: 99")
             both_values(checks, cluster, "a level that libknet refuses", level, 2)
             cluster.node(2).wait_log("frames are sent without compression: libknet refuses zlib at level 99")
+        if shutil.which("nft"):
+            last_transport(checks)
     else:
         print("skip - the cases over knet: built without libknet")
     checks.end()
