@@ -73,13 +73,13 @@ def last_transport(checks: Checks) -> None:
 def main() -> None:
     checks = Checks()
     with Cluster(3, "udpu", extra=QUORUM) as cluster:
-        text = with_totem(Path(cluster.config).read_text(), "netmtu: 9000", "ip_dscp: 46") + OF_QUORUM
+        text = with_totem(Path(cluster.config).read_text(), "netmtu: 9000", "ip_dscp: 46", "rrp_mode: passive") + OF_QUORUM
         both_values(checks, cluster, "udpu", text, 3)
         refused(checks, cluster, text, text.replace("transport: udpu", "transport: udps"))
     if has_knet():
         with Cluster(3, "knet", extra=QUORUM) as cluster:
             text = Path(cluster.config).read_text()
-            both_values(checks, cluster, "zstd", with_totem(text, "knet_compression_model: zstd", "link_mode: active", "rrp_mode: active"), 3)
+            both_values(checks, cluster, "zstd", with_totem(text, "knet_compression_model: zstd", "link_mode: active", "netmtu: 1500"), 3)
             level = with_totem(text, "knet_compression_model: zlib", "knet_compression_level: 99")
             both_values(checks, cluster, "a level that libknet refuses", level, 2)
             cluster.node(2).wait_log("frames are sent without compression: libknet refuses zlib at level 99")
