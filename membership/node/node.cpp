@@ -167,6 +167,7 @@ void Node::leave(Instant now) {
     now_ = now;
     totem_.leave(*this);
     heartbeats_.stay_alone(kNever);
+    sick_ = true;
     depart(wire::Departure::stop);
     heartbeats_.farewell(now);
     for (int copy = 0; copy < 2 && !config_.witness.empty(); ++copy) ask_witness();

@@ -196,7 +196,7 @@ private:
     bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
     bool trusts_stranger(NodeId node) override { return heartbeats_.detector(now_).trusts_stranger(node); }
     bool steps_aside(std::span<const NodeId> suspects) override;
-    void leaves_for_missing_frames() override { leave_for_frames({}); }
+    void leaves_for_missing_frames() override;
     void lease_table(const wire::LeaseTable& table) override;
     void granted(NodeId to, Instant until) override { transport_.store_grant(to, until); }
 
@@ -213,7 +213,6 @@ private:
     void on_heartbeat(ByteView frame);
     void note_kind(ByteView frame);
     void depart(wire::Departure reason, std::string detail = {});
-    void leave_for_frames(std::string detail);
     void stay_alone(Instant until, wire::Departure reason, std::string detail);
     bool ring_works() const;
     void detect_failures();
@@ -284,6 +283,7 @@ private:
     totem::Verdict verdict_ = totem::Verdict::none;
     std::uint64_t least_ring_seq_ = 0;      // after a rollback
     bool first_ = true;                     // no ring with others yet
+    bool sick_ = false;                     // While it stays alone, it must not have the vote of a quorum device.
     bool lost_members_ = false;             // in the last change of the ring
     std::uint64_t disk_doubted_since_ = 0;
     Instant disk_doubted_at_;

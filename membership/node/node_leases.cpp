@@ -88,7 +88,7 @@ void Node::detect_failures() {
     // Nobody fences a node that the clients still take for a member.
     if (leases_.quorate() && totem_.state() != totem::State::operational &&
         stale_view_.in_vain_for(now_) >= config_.timeout() * 3 / 2 && totem_.considered().size() > 1) {
-        leave_for_frames("no ring has formed since it lost a member");
+        depart(wire::Departure::missing_frames, "no ring has formed since it lost a member");
         return totem_.step_aside(now_, *this);
     }
     if (!ring_works()) {
@@ -107,14 +107,18 @@ void Node::depart(wire::Departure reason, std::string detail) {
 }
 
 // Back at once, the node would break the others' new ring up before they have counted it, again and again.
-void Node::leave_for_frames(std::string detail) {
+void Node::leaves_for_missing_frames() {
     const bool counted = totem_.state() == totem::State::operational && sync_.complete();
-    if (!counted && !heartbeats_.closed()) heartbeats_.stay_alone(now_ + config_.timeout());
-    depart(wire::Departure::missing_frames, std::move(detail));
+    if (!counted && !heartbeats_.closed()) {
+        heartbeats_.stay_alone(now_ + config_.timeout());
+        sick_ = false;
+    }
+    depart(wire::Departure::missing_frames);
 }
 
 void Node::stay_alone(Instant until, wire::Departure reason, std::string detail) {
     heartbeats_.stay_alone(until);
+    sick_ = true;
     depart(reason, std::move(detail));
     withdraw(now_);
     if (started()) totem_.step_aside(now_, *this);
@@ -211,7 +215,7 @@ void Node::lease_table(const wire::LeaseTable& leases) {
     table.outside = gossip_.ring_outside(heartbeats_.peers());
     table.disk_doubted_since = under_sbd_ ? disk_doubted_since_ : 0;
     table.bad_links = heartbeats_.kept_out_by(now_);
-    if (heartbeats_.closed()) table.device = wire::LeaseTable::Device::withheld;
+    if (heartbeats_.closed() && sick_) table.device = wire::LeaseTable::Device::withheld;
     worker->lease_table(table);
 }
 
