@@ -197,6 +197,7 @@ private:
     void judge_settling(const SimNode& n, const std::vector<NodeId>& island);
 
     // world_departures.cpp
+    static bool takes_part(const SimNode& n);
     bool has_left(const SimNode& member, const SimNode& reader);
     bool count_waits(const SimNode& reader);
     void judge_departures(Duration since_last);

@@ -6,8 +6,11 @@
 
 namespace motet::sim {
 
+// A node that has been asked to stop is a member until its supervisor gets to that.
+bool World::takes_part(const SimNode& n) { return n.alive() && !n.paused_ && !n.booting(); }
+
 bool World::has_left(const SimNode& member, const SimNode& reader) {
-    if (!member.alive() || member.paused_ || member.booting()) return true;
+    if (!takes_part(member)) return true;
     if (member.id_ == reader.id_) return false;
     const Promises::Notice& read = promises_.read(reader.id_);
     const totem::Totem& totem = member.node_->totem();
@@ -19,7 +22,7 @@ bool World::has_left(const SimNode& member, const SimNode& reader) {
 // All members of a new ring wait for a worker that a fault has made late, and for the witness to store that ring.
 bool World::count_waits(const SimNode& reader) {
     return std::ranges::any_of(nodes_, [&](const auto& n) {
-        if (!runs(*n) || n->node_->totem().ring() != reader.node_->totem().ring()) return false;
+        if (!takes_part(*n) || n->node_->totem().ring() != reader.node_->totem().ring()) return false;
         return (n->node_->awaited().service != node::kNobody && queue_.now() < calm_from_) ||
                n->node_->wait(queue_.now()).reason == node::Wait::For::witness;
     });
@@ -30,7 +33,7 @@ void World::judge_departures(Duration since_last) {
     const Instant now = queue_.now();
     for (const auto& n : nodes_) {
         const Promises::Notice& read = promises_.read(n->id_);
-        const bool stands_still = n->alive() && (promises_.stands_still(n->id_) || (runs(*n) && count_waits(*n)));
+        const bool stands_still = n->alive() && (promises_.stands_still(n->id_) || (takes_part(*n) && count_waits(*n)));
         if (!stands_still) history_.figures.judged.departure += static_cast<std::uint64_t>(since_last.us());
         const auto is_gone = [&](NodeId id) { return has_left(at(id), *n); };
         const auto gone = n->alive() && read.quorate ? std::ranges::count_if(read.members, is_gone) : 0;
