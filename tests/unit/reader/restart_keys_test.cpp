@@ -139,7 +139,8 @@ std::string file_with(Values values) {
                 (values.contains("second link") ? formatted("ring1_addr: m{}\n", n) : "") + "}\n";
     text += "}\n";
     for (const std::string section : {"quorum", "system", "services", "workers", "sam", "ipc", "metrics"})
-        if (const std::string lines = lines_of(section); !lines.empty()) text += section + " {\n" + lines + "}\n";
+        if (const std::string lines = lines_of(section); !lines.empty())
+            text.append(section).append(" {\n").append(lines).append("}\n");
     return text;
 }
 
