@@ -111,7 +111,10 @@ void Node::leaves_for_missing_frames() {
     const bool counted = totem_.state() == totem::State::operational && sync_.complete();
     if (!counted && !heartbeats_.closed()) {
         heartbeats_.stay_alone(now_ + config_.timeout());
-        sick_ = false;
+        // A device's server may choose this node for a moment, before the others have agreed on their ring.
+        std::vector<NodeId> others = totem_.live_members();
+        std::erase(others, config_.totem.self);
+        sick_ = config_.rule.is_majority(others);
     }
     depart(wire::Departure::missing_frames);
 }
