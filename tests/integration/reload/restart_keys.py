@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, check_traffic, has_knet, load, wait_flowing, wait_for
+from harness import Checks, Cluster, Node, check_traffic, has_knet, load, wait_flowing, wait_for
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
 OF_QUORUM = "  wait_for_all: 1\n  auto_tie_breaker: 1\n  allow_downscale: 1\n  expected_votes_tracking: 1\n"
@@ -53,16 +53,19 @@ def refused(checks: Checks, cluster: Cluster, old: str, new: str) -> None:
     works(checks, cluster, "after a stop of all")
 
 
+def wait_link(node: Node, peer: int, transport: str, up: bool) -> None:
+    key = f"stats.knet.node{peer}.link0.connected_{transport}"
+    wait_for(f"{key} to be {up:d}", lambda: f"= {up:d}" in node.run("corosync-cmapctl", "-m", "stats", key).stdout, 30)
+
+
 def last_transport(checks: Checks) -> None:
     """Only udps reaches the peer, so a restart without it would cut the node off."""
     with Cluster("mm", transport="both") as cluster:
         cluster.wait_members(2)
+        # The ring forms over udps alone. A knet that is down at that time may have come up before its port is closed.
+        wait_link(cluster.node(1), 2, "knet", up=True)
         cluster.must(2, "nft", "table inet t { chain in { type filter hook input priority 0; udp dport 5405 drop; }; }")
-
-        def knet_is_down() -> bool:
-            return "= 0" in cluster.node(1).run("corosync-cmapctl", "-m", "stats", "stats.knet.node2.link0.connected_knet").stdout
-
-        wait_for("knet to be down", knet_is_down, 30)
+        wait_link(cluster.node(1), 2, "knet", up=False)
         for node in cluster.nodes:
             path = Path(node.config)
             path.write_text("".join(line for line in path.read_text().splitlines(True) if "transport_next" not in line))
