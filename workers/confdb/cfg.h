@@ -50,6 +50,7 @@ public:
     void on_time(Instant now, Output& out);
 
     bool synchronised() const { return synchronised_; }
+    bool is_member(NodeId node) const { return std::find(members_.begin(), members_.end(), node) != members_.end(); }
     const Reload& reload() const { return reload_; }
 
     std::string status_json() const;
@@ -67,7 +68,6 @@ private:
     void on_kill(NodeId from, const wire::cfg::Kill& kill, Output& out);
     const config::NodeSettings* find(NodeId node) const;
     LinkView link_to(const config::NodeSettings& node, unsigned link) const;
-    bool is_member(NodeId node) const { return std::find(members_.begin(), members_.end(), node) != members_.end(); }
 
     config::TotemSettings settings_;
     const NodeId self_;

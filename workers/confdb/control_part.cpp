@@ -28,6 +28,13 @@ config::TotemSettings totem_of(const config::Snapshot& snapshot) {
     return config::derive(snapshot);   // a snapshot without the local node, as tests have it
 }
 
+// The one that a node with two transports keeps at its restart, if this reload decides that; or null.
+const char* kept_transport(const config::Snapshot& running, const config::Snapshot& merged) {
+    const config::TotemSettings before = config::derive(config::as_written(running)), after = config::derive(config::as_written(merged));
+    if (!config::derive(running).next_udps || after.next_udps || (!before.next_udps && before.transport == after.transport)) return nullptr;
+    return after.transport == config::Transport::udps ? "udps" : "knet";
+}
+
 }  // namespace
 
 void replace_configuration(Store& store, const config::Snapshot& before, const config::Snapshot& after) {
@@ -162,46 +169,40 @@ bool ControlPart::runs_dlm() const {
     });
 }
 
-// The transport that a node keeps of its two, if that does not reach a peer which the other one reaches; or null.
-const char* ControlPart::kept_transport_that_is_down(const config::Snapshot& merged) const {
-    const config::TotemSettings before = config::derive(config::as_written(settings_.config)), after = config::derive(config::as_written(merged));
-    if (!before.next_udps || after.next_udps) return nullptr;
-    const char* const kept = after.transport == config::Transport::udps ? "udps" : "knet";
+ControlPart::LinkMasks ControlPart::links_to(const config::NodeSettings& node, const char* over) const {
     const ValueMap& all = pages_.read();
-    for (const config::NodeSettings& node : before.nodes) {
-        bool reached = false, stays = false;
-        for (unsigned number = 0; number < node.addresses.size(); ++number) {
-            const std::string key = "stats.knet.node" + std::to_string(node.id) + ".link" + std::to_string(number) + ".connected";
-            const auto either = all.find(key), own = all.find(key + "_" + kept);
-            if (either == all.end() || own == all.end()) continue;
-            reached |= either->second.integer() != 0;
-            stays |= own->second.integer() != 0;
-        }
-        if (reached && !stays) return kept;
+    LinkMasks masks;
+    for (unsigned number = 0; number < node.addresses.size(); ++number) {
+        const std::string key = "stats.knet.node" + std::to_string(node.id) + ".link" + std::to_string(number) + ".connected";
+        if (const auto found = all.find(over == nullptr ? key : key + "_" + over); found != all.end())
+            (found->second.integer() != 0 ? masks.up : masks.down) |= static_cast<std::uint8_t>(1U << number);
     }
-    return nullptr;
+    return masks;
 }
 
-// A link that keeps its port joins the restarted node to a peer only if it is up.
-std::string ControlPart::parting_keys(const config::Snapshot& merged) const {
-    const bool dlm = runs_dlm();
-    std::string keys = config::keys_that_part_at_restart(settings_.config, merged, 0, dlm);
-    if (const char* const kept = kept_transport_that_is_down(merged); keys.empty() && kept != nullptr)
-        keys = std::string("totem.transport_next (while ") + kept + " does not reach a node)";
-    links_ = nullptr;  // they are read anew
-    std::set<std::uint8_t> outages;
+// A link that keeps its transport and its port joins the restarted node to a peer only if it is up. The links to a node
+// that has left the ring go down one after the other, and say nothing.
+std::string ControlPart::objection_to_restart(const config::Snapshot& merged) const {
+    if (const std::string keys = config::keys_that_part_at_restart(settings_.config, merged); !keys.empty())
+        return keys +
+               " can change only at a restart, and a node that restarts with this file would not work with the other nodes; "
+               "put the old file back, or run motetctl apply --restart, or stop all nodes and then start them with this file";
+    const char* const kept = kept_transport(settings_.config, merged);
+    std::set<std::uint8_t> judged;
     for (const config::NodeSettings& node : config::derive(settings_.config).nodes) {
-        unsigned up = 0, down = 0;
-        for (unsigned number = 0; number < node.addresses.size(); ++number)
-            if (const std::optional<cfg::LinkView> view = link(node.id, number)) (view->connected ? up : down) |= 1U << number;
-        if (up != 0 && down != 0) outages.insert(static_cast<std::uint8_t>(down));
+        if (!core_->is_member(node.id)) continue;
+        const auto [up, down] = links_to(node, kept);
+        if (down == 0) continue;
+        const std::string peer = "node " + std::to_string(node.id) + " from node " + std::to_string(settings_.self);
+        if (up == 0 && kept != nullptr)
+            return std::string(kept) + " does not reach " + peer + ", and is the only transport in this file; reload again when " +
+                   "motetctl links shows it up, or put the old file back";
+        if (up == 0 || !judged.insert(down).second) continue;
+        if (const std::string keys = config::keys_that_part_at_restart(settings_.config, merged, down); !keys.empty())
+            return keys + " cannot change while a link that stays does not reach " + peer +
+                   "; reload again when motetctl links shows it up, or put the old file back";
     }
-    for (const std::uint8_t down : outages) {
-        if (!keys.empty()) break;
-        keys = config::keys_that_part_at_restart(settings_.config, merged, down, dlm);
-        if (!keys.empty()) keys += " (while another link is down)";
-    }
-    return keys;
+    return {};
 }
 
 void ControlPart::on_prepared(const control::Prepared& answer, std::string_view text, const config::Snapshot* configuration) {
@@ -222,7 +223,7 @@ void ControlPart::on_prepared(const control::Prepared& answer, std::string_view 
         const config::LinkTable links = config::LinkTable::of(totem);
         prepared.loses_link = config::LinkTable::of(config::derive(settings_.config)).loses_link_in(links);
         prepared.links = links.encoded();
-        prepared.parting_keys = parting_keys(*configuration);
+        prepared.parting = objection_to_restart(*configuration);
         if (const auto digest = configuration->get_or(config::kFileDigest, ""); digest != digest_in_force()) prepared.file = digest;
     }
     core_->on_prepared(answer.number, prepared, *this);

@@ -45,8 +45,12 @@ public:
 
 private:
     bool runs_dlm() const;
-    const char* kept_transport_that_is_down(const config::Snapshot& merged) const;
-    std::string parting_keys(const config::Snapshot& merged) const;
+    struct LinkMasks {
+        std::uint8_t up = 0, down = 0;
+    };
+    // `over`: one of two transports, or null for any.
+    LinkMasks links_to(const config::NodeSettings& node, const char* over) const;
+    std::string objection_to_restart(const config::Snapshot& merged) const;
     // cfg::Output
     void submit(ByteView message, Guarantee guarantee) override;
     void reply(ConnId conn, std::uint64_t request, std::span<const ByteView> pieces) override { shared_.host.reply(conn, request, pieces); }

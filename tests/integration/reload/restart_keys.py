@@ -8,6 +8,7 @@ from pathlib import Path
 
 sys.path[0] += "/.."
 from harness import Checks, Cluster, Node, check_traffic, has_knet, load, wait_flowing, wait_for
+from harness.losses import UDPS_PORT, close_ports
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
 OF_QUORUM = "  wait_for_all: 1\n  auto_tie_breaker: 1\n  allow_downscale: 1\n  expected_votes_tracking: 1\n"
@@ -73,6 +74,31 @@ def last_transport(checks: Checks) -> None:
         checks.that("the only transport that works is not dropped", done.returncode != 0 and "knet does not reach" in done.stderr, done)
 
 
+def stopped_node(checks: Checks) -> None:
+    """Only knet reaches node 3, and does not notice its stop before the test ends."""
+    with Cluster("mmm", transport="both", start=False) as cluster:
+        close_ports(cluster, [(3, UDPS_PORT)])
+        link = "interface {\nlinknumber: 0\nknet_ping_interval: 100\nknet_ping_timeout: 60000\n"
+        paths = [Path(node.config) for node in cluster.nodes]
+        for node, path in zip(cluster.nodes, paths):
+            path.write_text(path.read_text().replace("totem {\n", f"totem {{\n{link}}}\n"))
+            node.start()
+        cluster.wait_members(3)
+        one, two, three = cluster.nodes
+        wait_link(one, 2, "udps", up=True)
+        wait_link(two, 1, "udps", up=True)
+        for path in paths:
+            text = path.read_text().replace("transport_next: udps", "").replace("transport: knet", "transport: udps")
+            path.write_text(text.replace(link, f"{link}mcastport: {UDPS_PORT}\n"))
+        done = one.run("corosync-cfgtool", "-R")
+        told = all(words in done.stderr for words in ("udps does not reach", "node 3", "reload again")) and "stop all" not in done.stderr
+        checks.that("a member without udps holds the move up, and is named", done.returncode != 0 and told, done)
+        three.stop()
+        cluster.wait_members(2, on=(1, 2))
+        done = one.run("corosync-cfgtool", "-R")
+        checks.that("a node that has stopped does not", done.returncode == 0, done)
+
+
 def main() -> None:
     checks = Checks()
     with Cluster(3, "udpu", extra=QUORUM) as cluster:
@@ -88,6 +114,7 @@ def main() -> None:
             cluster.node(2).wait_log("frames are sent without compression: libknet refuses zlib at level 99")
         if shutil.which("nft"):
             last_transport(checks)
+            stopped_node(checks)
     else:
         print("skip - the cases over knet: built without libknet")
     checks.end()

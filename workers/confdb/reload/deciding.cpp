@@ -74,10 +74,10 @@ void Reload::on_prepared(std::uint64_t ticket, const Prepared& prepared, Output&
     Question& q = *question_;
     q.own = q.has_new_key() ? with_decided_key(prepared, q.own.key_check) : prepared;
     // A node that is alone has nobody to lose, and may be getting the file that the others have.
-    if (members_.size() < 2) q.own.parting_keys.clear();
+    if (members_.size() < 2) q.own.parting.clear();
     if (!q.of_all) {
         if (!prepared.good) return refuse(prepared.text, out);
-        if (const std::string why = objection_to_restart(); !why.empty() && !skips_trial()) return refuse(why, out);
+        if (const std::string why = q.own.parting; !why.empty() && !skips_trial()) return refuse(why, out);
         // Corosync refuses this at run time, so the other nodes of a mixed ring do.
         if (!prepared.moved)
             return commit({prepared.rekeyed, prepared.loses_link ? "a node of the ring runs Corosync" : ""}, out);

@@ -132,7 +132,6 @@ private:
     // The trial of links: trying.cpp.
     bool skips_trial() const;
     std::string objection_to_links() const;
-    std::string objection_to_restart() const;
     void note_refusal(const std::string& why);
     void begin_trial(Output& out);
     void on_tried(NodeId from, const wire::cfg::ReloadMessage& message, Output& out);

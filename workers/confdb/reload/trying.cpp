@@ -46,7 +46,7 @@ void Reload::begin_trial(Output& out) {
     q.agreement->begin_trial();
     begin_stage();
     // This is no objection in the vote, since only all votes tell whether the administrator has allowed it.
-    if (const std::string why = objection_to_restart(); !why.empty()) return on_verdict(q.ticket, why, out);
+    if (!q.own.parting.empty()) return on_verdict(q.ticket, q.own.parting, out);
     out.say(Say::notice, "reload: the files agree; the links are tried");
     try_links(q.ticket, (q.number + q.asker) | std::uint64_t{1} << 63, q.own.links, out);
 }
@@ -99,14 +99,6 @@ bool Reload::skips_trial() const {
 // Whatever the reason, a node that restarts with this file leaves links that the others keep.
 void Reload::note_refusal(const std::string& why) {
     if (question_->own.needs_trial()) cut_off_ = {question_->own.file, why};
-}
-
-std::string Reload::objection_to_restart() const {
-    const std::string& keys = question_->own.parting_keys;
-    if (keys.empty()) return {};
-    return keys +
-           " can change only at a restart, and a node that restarts with this file would not work with the other nodes; "
-           "put the old file back, or run motetctl apply --restart, or stop all nodes and then start them with this file";
 }
 
 // A node that has lost the others since the request would pass its trial alone, and move away from them.

@@ -22,11 +22,11 @@ struct Prepared {
     bool loses_link = false;        // as in config::LinkTable
     std::string links = {};         // that table, encoded
     std::string file = {};          // its digest; empty: it is the file in force
-    std::string parting_keys = {};  // as in libs/config/meeting.h
+    std::string parting = {};       // why the node would not work with the others after its next restart
 
-    MOTET_FIELDS(good, rekeyed, moved, key_check, same_links, text, nodes, loses_link, links, file, parting_keys)
+    MOTET_FIELDS(good, rekeyed, moved, key_check, same_links, text, nodes, loses_link, links, file, parting)
     // This node may lose the others by it, now or at its next restart.
-    bool needs_trial() const { return loses_link || !parting_keys.empty(); }
+    bool needs_trial() const { return loses_link || !parting.empty(); }
     bool is_valid() const { return nodes.size() <= kNodesMax; }
 };
 

@@ -54,12 +54,12 @@ TEST_F(ReloadTrial, ANodeKeepsItsLinksUntilAllCanKnowTheDecisionButNotForLong) {
 }
 
 TEST_F(ReloadTrial, ANodeThatWouldBeAloneAfterItsRestartFailsItWhoeverAsks) {
-    ring_[3].found.parting_keys = "totem.transport";
+    ring_[3].found.parting = "another transport";
     ring_[1].request(1, Request::reload);
     ring_.run();
     EXPECT_EQ(count(Operation::commit), 0);
     EXPECT_EQ(ring_[1].code(1), Code::invalid_param);
-    EXPECT_TRUE(ring_[2].core.reload().cut_off().why.starts_with("totem.transport can change only at a restart"));
+    EXPECT_EQ(ring_[2].core.reload().cut_off().why, "another transport");
     ring_[1].request(1, Request::reload_untried);
     ring_.run();
     EXPECT_EQ(count(Operation::commit), 3);
@@ -69,7 +69,7 @@ TEST(ReloadForARestart, IsRefusedBesideCorosyncTooButNotOnANodeThatIsAlone) {
     for (const NodeId nodes : {1, 2}) {
         for (const bool all_motet : {false, true}) {
             CfgRing ring(nodes, all_motet);
-            ring[1].found.parting_keys = "totem.transport";
+            ring[1].found.parting = "another transport";
             ring[1].request(1, Request::reload);
             ring.run();
             EXPECT_EQ(ring[1].code(1), nodes == 1 ? Code::ok : Code::invalid_param);
