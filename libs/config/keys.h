@@ -134,8 +134,7 @@ inline constexpr Key kKeys[] = {
     {kTotem, "block_unlisted_ips", word, kYesNo, 0, 0, "yes", L, kLenient | kShownInForce, "Whether packets from addresses outside the nodelist are dropped."},
     {kTotem, "cancel_token_hold_on_retransmit", word, kYesNo, 0, 0, "no", L, kLenient | kForAdmins | kShownInForce, "Whether a request for a lost message ends the holding of the token."},
     {kTotem, "threads", u32, "", 0, kU32, "", R, kInert | kReadOnly, "Number of threads in files of Corosync 2."},
-    // Unlike the other inert keys it waits for a restart, as in Corosync: dlm_controld chooses its protocol by it.
-    {kTotem, "rrp_mode", text, "", 0, 0, "", N, kInert | kReadOnly, "Redundant ring mode of Corosync 2; read by dlm."},
+    {kTotem, "rrp_mode", text, "", 0, 0, "", R, kInert | kReadOnly, "Redundant ring mode of Corosync 2; read by dlm."},
     {kTotem, "rrp_<name>", u32, "", 0, kU32, "", R, kInert, "Redundant ring timers of Corosync 2."},
 
     {kLink, "linknumber", u8, "", 0, 7, "0", X, 0, "Number of the link this item tunes."},

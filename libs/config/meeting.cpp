@@ -61,9 +61,6 @@ bool share_a_link(const TotemSettings& one, const TotemSettings& other, std::uin
     return false;
 }
 
-// dlm_controld takes SCTP for any other word, and its connections need one protocol at both ends.
-bool dlm_takes_tcp(const Snapshot& snapshot) { return snapshot.get_or("totem.rrp_mode", "none") == "none"; }
-
 // With two ids a service would work in two halves that know nothing of each other. Two services with one id would read
 // each other's messages.
 bool services_match(const Snapshot& one, const Snapshot& other) {
@@ -77,13 +74,15 @@ bool services_match(const Snapshot& one, const Snapshot& other) {
 
 }  // namespace
 
-std::string keys_that_part(const Snapshot& one, const Snapshot& other, std::uint8_t down, bool dlm) {
+bool dlm_takes_tcp(const Snapshot& snapshot) { return snapshot.get_or("totem.rrp_mode", "none") == "none"; }
+
+std::string keys_that_part(const Snapshot& one, const Snapshot& other, std::uint8_t down) {
     std::vector<std::string> keys;
     // The name goes into the keys of udps and rdma and into the group of udp. A witness, a quorum device and DLM take
     // nodes with two names for two clusters.
     for (const char* key : {"totem.cluster_name", "quorum.provider"})
         if (one.get_or(key, "") != other.get_or(key, "")) keys.emplace_back(key);
-    if (dlm && dlm_takes_tcp(one) != dlm_takes_tcp(other)) keys.emplace_back("totem.rrp_mode");
+    if (dlm_takes_tcp(one) != dlm_takes_tcp(other)) keys.emplace_back("totem.rrp_mode");
     if (!services_match(one, other)) keys.emplace_back("services.id");
     const TotemSettings ours = derive(one), theirs = derive(other);
     // In a corosync.conf the default cipher of rdma follows from it.
@@ -98,14 +97,13 @@ std::string keys_that_part(const Snapshot& one, const Snapshot& other, std::uint
     return joined(keys);
 }
 
-std::string keys_that_part_at_restart(const Snapshot& running, const Snapshot& merged, std::uint8_t down, bool dlm) {
+std::string keys_that_part_at_restart(const Snapshot& running, const Snapshot& merged, std::uint8_t down) {
     if (waiting_for_restart(merged).empty()) return {};
     const Snapshot before = as_written(running), after = as_written(merged);
     // If no link would be left even before the restart, the trial of links says so.
     if (!keys_that_part(merged, merged, down).empty()) down = 0;
-    const bool as_before =
-        !keys_that_part(running, before, down, dlm).empty() && keys_that_part(before, after, 0, dlm).empty();
-    return as_before ? "" : keys_that_part(merged, after, down, dlm);
+    const bool as_before = !keys_that_part(running, before, down).empty() && keys_that_part(before, after).empty();
+    return as_before ? "" : keys_that_part(merged, after, down);
 }
 
 }  // namespace motet::config

@@ -225,6 +225,12 @@ void ControlPart::on_prepared(const control::Prepared& answer, std::string_view 
         prepared.links = links.encoded();
         prepared.parting = objection_to_restart(*configuration);
         if (const auto digest = configuration->get_or(config::kFileDigest, ""); digest != digest_in_force()) prepared.file = digest;
+        prepared.changes_dlm = config::dlm_takes_tcp(settings_.config) != config::dlm_takes_tcp(*configuration);
+        if (prepared.changes_dlm && runs_dlm()) {
+            prepared.good = false;
+            prepared.text = "totem.rrp_mode cannot change while dlm_controld runs, which has chosen its protocol by it; put the old "
+                            "file back, or stop dlm_controld on all nodes and reload again";
+        }
     }
     core_->on_prepared(answer.number, prepared, *this);
 }

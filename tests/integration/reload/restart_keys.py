@@ -3,11 +3,12 @@
 that work. tests/unit/reader/restart_keys_test.cpp judges each of these keys."""
 
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 
 sys.path[0] += "/.."
-from harness import Checks, Cluster, Node, check_traffic, has_knet, load, wait_flowing, wait_for
+from harness import Checks, Cluster, Node, binary, check_traffic, has_knet, load, wait_flowing, wait_for
 from harness.losses import UDPS_PORT, close_ports
 
 QUORUM = "quorum:\n  provider: corosync_votequorum\n"
@@ -52,6 +53,27 @@ def refused(checks: Checks, cluster: Cluster, old: str, new: str) -> None:
     for node in cluster.nodes:
         node.start()
     works(checks, cluster, "after a stop of all")
+
+
+def rrp_mode(checks: Checks, cluster: Cluster) -> None:
+    """dlm_controld chooses its protocol by what it reads at its start, so all nodes must show one value."""
+
+    def shown() -> list[bool]:
+        return ["passive" in node.run("corosync-cmapctl", "-g", "totem.rrp_mode").stdout for node in cluster.nodes]
+
+    def dlm_runs() -> bool:
+        return "dlm_controld" in cluster.node(2).run("corosync-cmapctl", "-m", "stats", "stats.ipcs.").stdout
+
+    Path(cluster.file("dlm_controld")).symlink_to(binary("corosync-cmapctl"))
+    dlm = cluster.node(2).client(cluster.file("dlm_controld"), "-t", "dlm.", stdin=subprocess.PIPE)
+    wait_for("dlm_controld to connect", dlm_runs, 30)
+    cluster.write("motet.yaml", with_totem(Path(cluster.config).read_text(), "rrp_mode: passive"))
+    done = cluster.node(1).run("corosync-cfgtool", "-R")
+    checks.that("rrp_mode stays while DLM runs", "node 2: totem.rrp_mode cannot change" in done.stderr and not any(shown()), done)
+    dlm.kill()
+    wait_for("dlm_controld to go", lambda: not dlm_runs(), 30)
+    done = cluster.node(1).run("corosync-cfgtool", "-R")
+    checks.that("and otherwise changes on all nodes at once", done.returncode == 0 and all(shown()), (done, shown()))
 
 
 def wait_link(node: Node, peer: int, transport: str, up: bool) -> None:
@@ -102,7 +124,8 @@ def stopped_node(checks: Checks) -> None:
 def main() -> None:
     checks = Checks()
     with Cluster(3, "udpu", extra=QUORUM) as cluster:
-        text = with_totem(Path(cluster.config).read_text(), "netmtu: 9000", "ip_dscp: 46", "rrp_mode: passive") + OF_QUORUM
+        rrp_mode(checks, cluster)
+        text = with_totem(Path(cluster.config).read_text(), "netmtu: 9000", "ip_dscp: 46") + OF_QUORUM
         both_values(checks, cluster, "udpu", text, 3)
         refused(checks, cluster, text, text.replace("transport: udpu", "transport: udps"))
     if has_knet():

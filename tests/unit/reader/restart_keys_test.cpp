@@ -69,8 +69,6 @@ std::vector<Row> rows() {
         {"totem.knet_compression_model", "zstd", works, "every model is read, and zstd is never sent"},
         {"totem.knet_compression_threshold", "500", works, kSender},
         {"totem.knet_compression_level", "99", works, "a node whose level is refused sends without compression"},
-        {"totem.rrp_mode", "passive", parts, "DLM would take SCTP on one node and TCP on the other"},
-        {"totem.rrp_mode", "none", works, "DLM takes TCP either way"},
         {"totem.interface.mcastaddr", "239.1.1.1", parts, "they listen to different groups", udp},
         {"totem.interface.mcastaddr", "ff15::1", works, "auto sends to each node instead", rdma},
         {"totem.interface.mcastaddr", "ff15::1", parts, "they listen to different groups", only_multicast},

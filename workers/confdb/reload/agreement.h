@@ -42,6 +42,7 @@ public:
     void begin_trial();
     void on_passed(NodeId from);
     bool has_new_key() const { return std::get<Accepts>(votes_.begin()->second).new_key; }
+    std::set<NodeId> saying(std::uint8_t trial) const;
     // No vote has a higher totem.config_version than these settings, and one has a lower one or none.
     bool is_newest(std::string_view settings) const;
 
@@ -53,7 +54,6 @@ public:
 
 private:
     bool all_accept() const;
-    std::set<NodeId> saying(std::uint8_t trial) const;
     std::string difference_of_files() const;
     std::string difference_of_keys() const;
 

@@ -78,6 +78,7 @@ void Reload::on_prepared(std::uint64_t ticket, const Prepared& prepared, Output&
     if (!q.of_all) {
         if (!prepared.good) return refuse(prepared.text, out);
         if (const std::string why = q.own.parting; !why.empty() && !skips_trial()) return refuse(why, out);
+        if (prepared.changes_dlm) return refuse(std::string(kRrpModeWaits), out);
         // Corosync refuses this at run time, so the other nodes of a mixed ring do.
         if (!prepared.moved)
             return commit({prepared.rekeyed, prepared.loses_link ? "a node of the ring runs Corosync" : ""}, out);

@@ -63,6 +63,10 @@ public:
     const std::string& untried() const { return untried_; }
 
 private:
+    static constexpr std::string_view kRrpModeWaits =
+        "totem.rrp_mode cannot change beside a node of Corosync or of an older release, which keeps its value until a "
+        "restart; put the old file back, or stop all nodes and then start them with this file";
+
     enum class Stage : std::uint8_t { preparing, applying, switching };  // these numbers are sent
     // It has an agreement until it is decided, and a rollout from then on. It has both while nodes that have joined in the
     // middle of a change of the key are asked. One that is for this node alone has no agreement.

@@ -10,8 +10,8 @@ constexpr std::string_view kBusy = "another reload is under way there; reload ag
 
 Vote vote_for(const Prepared& file, bool skips_trial) {
     using namespace wire::cfg;
-    const auto trial =
-        static_cast<std::uint8_t>(kTriesLinks | (file.needs_trial() ? kLosesLink : 0) | (skips_trial ? kSkipsTrial : 0));
+    const auto trial = static_cast<std::uint8_t>(kTriesLinks | kReloadsRrpMode | (file.needs_trial() ? kLosesLink : 0) |
+                                                 (skips_trial ? kSkipsTrial : 0));
     return vote_in(
         {.good = file.good, .rekeyed = file.rekeyed, .key_check = file.key_check, .trial = trial, .text = file.text});
 }

@@ -10,23 +10,28 @@
 
 namespace motet::cfg {
 
+// Beside wire::cfg::kTriesLinks in a vote: the node puts totem.rrp_mode into force at a reload. One of 0.8 waits for a
+// restart, as Corosync does.
+inline constexpr std::uint8_t kReloadsRrpMode = 8;
+
 // What the daemon found in the file.
 struct Prepared {
     bool good = false;
-    bool rekeyed = false;           // key or encryption has changed
-    bool moved = false;             // a node of before has another address
-    std::uint32_t key_check = 0;    // the same on nodes with the same new key; 0: not known
-    std::uint8_t same_links = 0;    // as in a vote
-    std::string text;               // good: the settings that must be equal everywhere, else why not
-    std::vector<NodeId> nodes;      // of the new node list
-    bool loses_link = false;        // as in config::LinkTable
-    std::string links = {};         // that table, encoded
-    std::string file = {};          // its digest; empty: it is the file in force
-    std::string parting = {};       // why the node would not work with the others after its next restart
+    bool rekeyed = false;         // key or encryption has changed
+    bool moved = false;           // a node of before has another address
+    std::uint32_t key_check = 0;  // the same on nodes with the same new key; 0: not known
+    std::uint8_t same_links = 0;  // as in a vote
+    std::string text;             // good: the settings that must be equal everywhere, else why not
+    std::vector<NodeId> nodes;    // of the new node list
+    bool loses_link = false;      // as in config::LinkTable
+    std::string links = {};       // that table, encoded
+    std::string file = {};        // its digest; empty: it is the file in force
+    std::string parting = {};     // why the node would not work with the others after its next restart
+    bool changes_dlm = false;     // dlm_controld would take another protocol
 
-    MOTET_FIELDS(good, rekeyed, moved, key_check, same_links, text, nodes, loses_link, links, file, parting)
+    MOTET_FIELDS(good, rekeyed, moved, key_check, same_links, text, nodes, loses_link, links, file, parting, changes_dlm)
     // This node may lose the others by it, now or at its next restart.
-    bool needs_trial() const { return loses_link || !parting.empty(); }
+    bool needs_trial() const { return loses_link || !parting.empty() || changes_dlm; }
     bool is_valid() const { return nodes.size() <= kNodesMax; }
 };
 

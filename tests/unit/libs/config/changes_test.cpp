@@ -66,7 +66,7 @@ TEST(Merge, AKeyThatCannotChangeKeepsItsValueAndWaitsUntilItIsWrittenBack) {
 TEST(Merge, AKeyWithoutEffectAsksForNoRestart) {
     for (const Key& key : keys()) {
         if (!key.has(kInert) && !key.has(kLater)) continue;
-        EXPECT_EQ(key.reload == Reload::never || key.reload == Reload::restart, key.name == "rrp_mode") << key.name;
+        EXPECT_FALSE(key.reload == Reload::never || key.reload == Reload::restart) << key.name;
     }
     const Snapshot file = with("totem.cluster_uuid", "new");
     EXPECT_TRUE(merge(cluster(), file).findings.empty());

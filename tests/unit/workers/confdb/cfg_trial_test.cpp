@@ -77,8 +77,30 @@ TEST(ReloadForARestart, IsRefusedBesideCorosyncTooButNotOnANodeThatIsAlone) {
     }
 }
 
+TEST(ReloadOfRrpMode, IsRefusedBesideANodeThatWouldKeepItsValue) {
+    for (const bool all_motet : {false, true}) {
+        CfgRing ring(2, all_motet);
+        ring[1].found.changes_dlm = true;
+        ring[1].request(1, Request::reload);
+        // Node 2 votes as one of 0.8 does.
+        ring.run([&ring] {
+            for (auto& [from, bytes] : ring.bus) {
+                auto message = wire::cfg::decode_reload_message(bytes, false);
+                if (from != 2 || !message) continue;
+                message->trial &= static_cast<std::uint8_t>(~cfg::kReloadsRrpMode);
+                Bytes older;
+                wire::cfg::encode_reload_message(*message, older);
+                bytes = older;
+            }
+            return false;
+        });
+        EXPECT_EQ(ring[1].code(1), Code::invalid_param);
+        EXPECT_TRUE(ring[1].core.reload().cut_off().why.starts_with("totem.rrp_mode cannot change beside"));
+    }
+}
+
 TEST_F(ReloadTrial, EveryVoteSaysThatItsNodeTriesLinks) {
-    EXPECT_EQ(cfg::message_of(cfg::vote_for(ring_[1].found, false)).trial, wire::cfg::kTriesLinks)
+    EXPECT_EQ(cfg::message_of(cfg::vote_for(ring_[1].found, false)).trial, wire::cfg::kTriesLinks | cfg::kReloadsRrpMode)
         << "without it a node of 0.8 leaves the trial out";
 }
 
