@@ -4,7 +4,8 @@
 
 namespace motet {
 
-enum class Alike : std::uint8_t { no, wholly, but_for_first_piece };
+// `perhaps` is for one event in one piece, which is compared with the others of its cause.
+enum class Alike : std::uint8_t { no, wholly, but_for_first_piece, perhaps };
 
 // For as long as it lives, all events that are given to `out` are alike in that way.
 template <class Output>

@@ -42,8 +42,19 @@ void EventPool::release(Account& account, Body body) {
     account.bytes -= cost_of(body.length);
     holders.erase(holder);
     if (!holders.empty()) return;
-    held_.erase(body.offset);
+    if (const auto digest = held_.extract(body.offset).mapped().digest) labelled_.erase(*digest);
     vacate(body);
+}
+
+void EventPool::label(Body body, std::size_t digest) {
+    if (labelled_.emplace(digest, body).second) held_.at(body.offset).digest = digest;
+}
+
+std::optional<EventPool::Body> EventPool::find(Account& account, std::size_t digest, ByteView bytes) {
+    const auto found = labelled_.find(digest);
+    if (found == labelled_.end() || as_text(view(found->second)) != as_text(bytes) || !hold(account, found->second))
+        return std::nullopt;
+    return found->second;
 }
 
 void EventPool::all_taken_up() {

@@ -45,6 +45,10 @@ public:
     // Also of a body that a predecessor has stored. False: there can be no such body.
     bool hold(Account& account, Body body);
     void release(Account& account, Body body);
+    // Lets find() know a held body by this digest.
+    void label(Body body, std::size_t digest);
+    // The body with that label, if it has these bytes. The caller holds it.
+    std::optional<Body> find(Account& account, std::size_t digest, ByteView bytes);
     ByteView view(Body body) const { return {overflow_.bodies() + body.offset, body.length}; }
 
     // Every backlog of a predecessor has been taken up, so what nobody holds is needed no more.
@@ -59,6 +63,7 @@ private:
     struct Held {
         std::uint32_t length = 0;
         std::vector<Holder> holders;
+        std::optional<std::size_t> digest = {};
     };
     using Gaps = std::map<std::uint32_t, std::uint32_t>;  // offset, length
 
@@ -70,6 +75,7 @@ private:
 
     Overflow& overflow_;
     std::unordered_map<std::uint32_t, Held> held_;  // by offset
+    std::unordered_map<std::size_t, Body> labelled_;
     Gaps gaps_;
     std::set<std::pair<std::uint32_t, std::uint32_t>> gaps_by_length_;
     std::size_t bytes_ = 0;

@@ -182,6 +182,8 @@ public:
     void event(ConnId conn, std::uint16_t type, const Cause& cause, std::span<const ByteView> pieces);
     // Until the next call, the events have that much in common, and backlogs share it.
     void set_alike(Alike alike);
+    // 0 for an unknown or closing connection.
+    std::uint64_t events_of_last_cause(ConnId conn);
     // Whether the following events are caused by a message of another node, which no sender here is to blame for.
     void set_from_other_node(bool other) { from_other_node_ = other; }
     // The answer to request `number`; the client sleeps on it or spins for it.

@@ -26,6 +26,11 @@ std::size_t total(std::span<const ByteView> pieces) {
     return length;
 }
 
+// With the cause in it, a client that is told the same again and again is as far behind as one that is told news.
+std::size_t digest_of(const Cause& cause, ByteView bytes) {
+    return std::hash<std::string_view>()(as_text(bytes)) + cause.delivery + (cause.journal << 32);
+}
+
 }  // namespace
 
 void Server::event(ConnId conn, std::uint16_t type, const Cause& cause, std::span<const ByteView> pieces) {
@@ -68,8 +73,13 @@ void Server::set_alike(Alike alike) {
 // The last pieces, if they are worth sharing.
 std::span<const ByteView> Server::common_part(std::span<const ByteView> pieces) const {
     if (alike_ == Alike::no || pieces.empty()) return {};
-    const std::span<const ByteView> common = pieces.subspan(alike_ == Alike::wholly ? 0 : 1);
+    const std::span<const ByteView> common = pieces.subspan(alike_ == Alike::but_for_first_piece ? 1 : 0);
     return total(common) >= kSharedFrom ? common : std::span<const ByteView>();
+}
+
+std::uint64_t Server::events_of_last_cause(ConnId conn) {
+    const Client* client = find(conn);
+    return client == nullptr ? 0 : client->last.count;
 }
 
 bool Server::has_read_all(ConnId conn) {
@@ -97,6 +107,11 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
     const std::span<const ByteView> common = common_part(pieces);
     const std::size_t common_length = total(common), own_length = length - common_length;
     MOTET_ASSERT(!body_ || body_->length == common_length, "alike events have %u and %zu bytes", body_->length, common_length);
+    std::optional<std::size_t> digest;
+    if (alike_ == Alike::perhaps && common_length != 0) {
+        digest = digest_of(client.last.cause, common.front());
+        body_ = pool_.find(own_, *digest, common.front());
+    }
     const std::size_t before = client.backlog->bytes();
     const bool again = body_ && client.backlog->ends_with(*body_);
     const std::size_t bytes = before + Backlog::cost_of(again ? own_length : length);
@@ -110,6 +125,7 @@ void Server::append_backlog(Client& client, std::uint16_t type, std::span<const 
     if (common_length != 0 && !body_) {
         if (!make_room(client, EventPool::cost_of(common_length))) return;
         body_ = pool_.store(own_, common, common_length);  // if that fails, the client gets a copy
+        if (body_ && digest) pool_.label(*body_, *digest);
     }
     if (!make_room(client, body_ ? Backlog::cost_beside_body(own_length) : Backlog::cost_of(length))) return;
     // Nobody is to blame for the later parts of one message.

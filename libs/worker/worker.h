@@ -120,7 +120,7 @@ private:
     std::vector<control::Message> told_early_;
     Bytes frame_bytes_, engine_bytes_;
     bool serving_ = false, repeating_ = false;
-    bool fans_out_ = false;   // the engine is giving alike events
+    Alike alike_ = Alike::no;
 
     bool stopping_ = false;
     bool status_dirty_ = true;

@@ -67,11 +67,15 @@ void Worker::event(ConnId conn, std::uint16_t type, std::span<const ByteView> pi
     MOTET_ASSERT(promise_ != Promise::request, "a pure request causes an event");
     clients_.event(conn, type, cause_, pieces);
     // To fill the rings of thousands of readers takes seconds, and is no hang.
-    if (fans_out_ && resumable()) started_.journal->beat(true);
+    if (alike_ == Alike::no || !resumable()) return;
+    // Every event of a foreign engine may be alike, also those of a loop without end.
+    constexpr std::uint64_t kPartsMax = pools::kBacklog.all / kEventMax;
+    const std::uint64_t parts = alike_ == Alike::perhaps ? clients_.events_of_last_cause(conn) : 1;
+    if (parts != 0 && parts <= kPartsMax) started_.journal->beat(true);
 }
 
 void Worker::set_alike(Alike alike) {
-    fans_out_ = alike != Alike::no;
+    alike_ = alike;
     clients_.set_alike(alike);
 }
 

@@ -138,6 +138,7 @@ private:
     void event(Connection connection, std::uint16_t type, View text) override {
         if (!short_enough(text, kEventMax, "event")) return;
         const std::array<ByteView, 1> pieces{text};
+        const AlikeEvents alike(host_, Alike::perhaps);
         host_.event(connection, type, pieces);
     }
     void close(Connection connection) override { host_.close(connection, worker::Close::orderly); }

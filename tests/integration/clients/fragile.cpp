@@ -1,5 +1,6 @@
 // A service with two requests that no engine should have: one ends the process, one never comes back. The third counts, exactly once
 // each; its state outlives the process. The fourth sets many deadlines, and answers how often it was told a time before one.
+// The fifth gives each client a long message in parts.
 #include <motet/service/service.h>
 
 #include <cstdlib>
@@ -10,7 +11,7 @@ using namespace motet::service;
 
 namespace {
 
-enum Request : std::uint16_t { kCount = 1, kAbort = 2, kLoop = 3, kTick = 4 };
+enum Request : std::uint16_t { kCount = 1, kAbort = 2, kLoop = 3, kTick = 4, kShout = 5 };
 
 class Fragile final : public Engine {
 public:
@@ -26,6 +27,7 @@ public:
         if (type == kLoop)
             for (volatile unsigned spin = 0;;) spin = spin + 1;
         if (type == kTick) return void(ticks_ = {.connection = connection, .request = request, .left = 1'000'000});
+        if (type == kShout) return shout();
         const std::uint64_t count = ++counts_[connection];
         std::uint8_t bytes[sizeof count];
         std::memcpy(bytes, &count, sizeof count);
@@ -57,6 +59,11 @@ public:
     }
 
 private:
+    void shout() {
+        for (const auto& [connection, count] : counts_)
+            for (std::uint8_t part = 0; part < 16; ++part) host_.event(connection, kShout, std::vector(kEventMax, part));
+    }
+
     Host& host_;
     std::map<Connection, std::uint64_t> counts_;
     struct {

@@ -1,7 +1,8 @@
-// fragile_client count | abort | loop | tick: a client of tests/integration/clients/fragile.
+// fragile_client count | abort | loop | tick | crowd: a client of tests/integration/clients/fragile.
 // count: asks until SIGTERM; every answer and every event must be the next number. Prints the number and the longest wait.
 // abort, loop: counts to three, then asks for what kills; 0 if it was cut off for it.
 // tick: prints how often the service was told a time before its deadline.
+// crowd: 0 if each of many connections gets all parts of a long message.
 #include <motet/service/client.h>
 #include <poll.h>
 
@@ -45,10 +46,29 @@ std::string count(Client& client, std::uint64_t& number, std::uint64_t& heard) {
     }
 }
 
+int crowd() {
+    std::vector<std::unique_ptr<Client>> clients(24);
+    std::vector<std::uint8_t> reply;
+    for (auto& client : clients)
+        if (Client::connect("fragile", client) != Client::Outcome::ok) return 1;
+    // The answer to a call comes when the service has given all events, so none is read before.
+    if (clients.back()->send(5, {}) != Client::Outcome::ok || clients.back()->call(1, {}, reply) != Client::Outcome::ok) return 2;
+    for (const auto& client : clients) {
+        for (std::uint8_t part = 0; part < 16;) {
+            std::optional<Client::Event> event;
+            if (client->next(event) != Client::Outcome::ok) return 3;
+            if (event && event->payload != std::vector(1'000'000, part++)) return 4;
+            if (!event) poll(nullptr, 0, 1);
+        }
+    }
+    return 0;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
     const std::string what = argc == 2 ? argv[1] : "";
+    if (what == "crowd") return crowd();
     std::signal(SIGTERM, [](int) { stopping = 1; });
     std::unique_ptr<Client> client;
     Client::Outcome got = Client::Outcome::try_again;

@@ -6,7 +6,7 @@ import signal
 import sys
 
 sys.path[0] += "/.."
-from harness import BUILD, Checks, Cluster, binary, wait_for
+from harness import BUILD, UNHURRIED, Checks, Cluster, binary, wait_for
 
 
 def child(node, name):
@@ -66,6 +66,11 @@ def main():
             wait_for("the next", lambda old=pid: child(node, "fragile").get("pid") not in (0, None, old) and child(node, "fragile")["state"] == "ready", 20)
         good.send_signal(signal.SIGTERM)
         checks.that("kill -9 costs nobody anything", good.wait(timeout=60) == 0, good.stderr.read())
+    with Cluster(1, extra=extra, **UNHURRIED) as area:
+        node = area.nodes[0]
+        wait_for("the service", lambda: child(node, "fragile").get("state") == "ready", 20)
+        done = node.run("fragile_client", "crowd")
+        checks.that("a message of 16 MB costs none of 24 readers its connection", done.returncode == 0, (done, node.log()[-1500:]))
     checks.end()
 
 
