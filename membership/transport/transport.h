@@ -102,6 +102,8 @@ public:
     virtual void multicast(ByteView frame) = 0;
     virtual void unicast(NodeId to, ByteView frame) = 0;
     virtual void flush() = 0;
+    // From now on multicasts leave these nodes out, as another transport serves them. The list ascends.
+    virtual void leave_out(std::span<const NodeId>) {}
 
     // Descriptors to wait on for reading.
     virtual std::span<const int> descriptors() const = 0;

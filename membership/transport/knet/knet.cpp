@@ -61,8 +61,10 @@ public:
     }
 
     void multicast(ByteView frame) override {
-        if (links_.reaches_any()) enqueue(frame, 0);
+        const auto reached = [this](NodeId node) { return links_.reaches(node); };
+        if (leaves_out_ ? std::ranges::any_of(audience_, reached) : links_.reaches_any()) enqueue(frame, 0);
     }
+    void leave_out(std::span<const NodeId> nodes) override;
     void unicast(NodeId to, ByteView frame) override {
         if (links_.reaches(to)) enqueue(frame, to);
     }
@@ -142,6 +144,8 @@ private:
         std::size_t offset, length;
         bool unicast;
     };
+    bool leaves_out_ = false;
+    std::vector<NodeId> audience_;      // of multicasts, if some node is left out
     std::vector<int> descriptors_;
     std::vector<std::uint8_t> arena_, receive_;
     std::size_t used_ = 0;
@@ -170,6 +174,14 @@ Status Knet::reconfigure(const Configs& all) {
     const Status guarded = take_config(set ? wanted : before);
     if (!guard_.complete) MOTET_LOG(warning, "%s", kNoFilter);
     return set ? guarded : set;
+}
+
+void Knet::leave_out(std::span<const NodeId> nodes) {
+    leaves_out_ = !nodes.empty();
+    audience_.clear();
+    for (const KnetNode& node : links_.config().nodes)
+        if (leaves_out_ && node.id != links_.config().self && !std::ranges::binary_search(nodes, node.id)) audience_.push_back(node.id);
+    handle_.set_audience(audience_);
 }
 
 // Waking libknet's sending thread costs as much as sending a heartbeat or a token. Only that thread can multicast, and a token must not

@@ -51,6 +51,8 @@ public:
     void stands_still(Instant now);
 
     Over over() const { return over_; }
+    // False also while neither is known to carry, for udps is the first to work after a start.
+    bool spares_udps() const { return over_ == Over::knet && over_knet_.carries; }
     // udps saves most of its pings, and the decision needs more of them now.
     bool wants_ping() const { return over_ == Over::both || (over_ == Over::udps && slow_since_ != kNever); }
     // True once each time that udps is up and has been the worse of the two for a while.

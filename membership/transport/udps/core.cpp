@@ -26,6 +26,10 @@ void Core::unicast(NodeId to, ByteView frame) {
     if (const auto peer = find(to)) send_frame(frame, static_cast<std::int32_t>(*peer));
 }
 
+void Core::leave_out(std::span<const NodeId> nodes) {
+    for (const auto& peer : peers_) peer->left_out = std::ranges::binary_search(nodes, peer->id);
+}
+
 void Core::send_frame(ByteView frame, std::int32_t to) {
     if (frame.size() > kFrameMax || frame.size() < wire::kHeaderSize) return;
     if (to == kToAll && frame.size() <= kJoinMax && frame[3] == static_cast<std::uint8_t>(wire::FrameType::join)) {
@@ -110,6 +114,7 @@ void Core::add_burst(const Waiting& head, std::uint32_t length, std::uint32_t se
     if (head.link != kBestLink) return add_over(head, length, segment, peer, head.link);
     Peer& p = *peers_[peer];
     if (!p.knows_us) return;  // it could not open it
+    if (p.left_out && head.to == kToAll) return;
     if (config_.mode == Mode::passive)
         if (const std::uint8_t best = best_link(p); best != kBestLink) return add_over(head, length, segment, peer, best);
     if (config_.mode == Mode::rr)

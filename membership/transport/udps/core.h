@@ -74,6 +74,8 @@ public:
     void multicast(ByteView frame) { send_frame(frame, kToAll); }
     void unicast(NodeId to, ByteView frame);
     void flush(Instant now);
+    // As Transport::leave_out().
+    void leave_out(std::span<const NodeId> nodes);
     Received receive(Instant now, const Handler& handler);
     void on_time(Instant now);
     // At every wake-up: the machine may have been restored meanwhile. `wall`: since 1970.
@@ -133,6 +135,7 @@ private:
         Opener opener;
         Reassembly reassembly;
         bool knows_us = false;  // it has asked, and so can open what we send
+        bool left_out = false;  // of multicasts
         Session answered;       // who asked last
         // Our question.
         bool asking = false;

@@ -156,13 +156,19 @@ void DualTransport::look() {
 
 void DualTransport::follow_choices() {
     uses_knet_ = uses_udps_ = false;
+    std::vector<NodeId> not_over_knet, not_over_udps;
     for (auto& [id, peer] : peers_) {
         const Over before = std::exchange(peer.over, peer.choice.over());
         // The token may have been lost on the way that it had until now.
         rerouted_ |= peer.over != before && before != Over::both;
         uses_knet_ |= peer.over != Over::udps;
         uses_udps_ |= peer.over != Over::knet;
+        if (peer.over == Over::udps) not_over_knet.push_back(id);
+        if (peer.choice.spares_udps()) not_over_udps.push_back(id);
     }
+    // One node that needs knet must not double the traffic to all others.
+    knet_->leave_out(not_over_knet);
+    udps_->leave_out(not_over_udps);
 }
 
 void DualTransport::merge_links() {

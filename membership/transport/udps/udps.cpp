@@ -106,6 +106,7 @@ public:
 
     void multicast(ByteView frame) override { core_->multicast(frame); }
     void unicast(NodeId to, ByteView frame) override { core_->unicast(to, frame); }
+    void leave_out(std::span<const NodeId> nodes) override { core_->leave_out(nodes); }
     void flush() override {
         core_->flush(loop::monotonic_now());
         arm();

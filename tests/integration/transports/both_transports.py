@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import argparse
 import random
+import re
 import shutil
 import sys
 import time
@@ -15,6 +16,7 @@ from pathlib import Path
 sys.path[0] += "/.."
 from harness import Checks, Cluster, Member, Node, check_traffic, load, need_namespaces, skip, verdict, wait_flowing, wait_for
 from harness.losses import KNET_PORT, UDPS_PORT, Loss, close_ports, lose, single_packets
+from harness.namespaces import address
 from harness.outside_voter import SECTION, OutsideVoter, set_quorum
 from harness.witness import Witness, overlaps, upsets, wait_together
 
@@ -40,6 +42,19 @@ def health(node: Node) -> str:
     return node.ctl("health").stdout
 
 
+def doubled(cluster: Cluster) -> bool:
+    """Whether knet takes the frames of node 1 to node 2, as it does to node 4."""
+    rules = "".join(f"ip daddr {address(peer)} udp dport {KNET_PORT} counter; " for peer in (2, 4))
+    cluster.must(1, "nft", f"table ip t; delete table ip t; table ip t {{ chain out {{ type filter hook output priority 0; {rules}}}; }}")
+
+    def sent() -> list[int]:
+        return [int(count) for count in re.findall(r"bytes (\d+)", cluster.must(1, "nft", "list table ip t"))]
+
+    wait_for("traffic", lambda: sent()[1] > 100_000, 30, sent)
+    to_two, to_four = sent()
+    return to_two > to_four / 2
+
+
 def closed_ports(checks: Checks) -> None:
     """Node 4 speaks only knet."""
     with Cluster("mmmm", "both", token=TOKEN, token_coefficient=0, start=False) as cluster:
@@ -51,6 +66,8 @@ def closed_ports(checks: Checks) -> None:
         status = one.ctl("status").stdout
         checks.that("status names both", "knet and udps, encrypted; udps reaches 2 of 3 other nodes" in status, status)
         one.wait_log("starts on knet and udps,")
+
+        wait_for("frames to go to each node over one transport", lambda: not doubled(cluster), 60)
 
         checks.watch()
         close_ports(cluster, [(3, UDPS_PORT)])
