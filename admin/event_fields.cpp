@@ -30,6 +30,8 @@ constexpr Field kFields[] = {
     {EventKind::view, "silent_ms", Type::numbers},
     {EventKind::view, "announced", Type::flag},
     {EventKind::view, "stepped_aside", Type::number},
+    {EventKind::view, "chosen", Type::numbers},
+    {EventKind::view, "bad_links", Type::numbers},
     {EventKind::view, "waits_for", Type::number},
     {EventKind::view, "wait_ms", Type::number},
     {EventKind::view, "reason", Type::text},

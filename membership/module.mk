@@ -77,7 +77,8 @@ motet_membership_SOURCES = membership/process/hints.h membership/process/link_tr
 	membership/observers/early_warnings.cpp membership/observers/early_warnings.h membership/observers/evidence/contact.h \
 	membership/observers/evidence/interfaces.cpp membership/observers/evidence/interfaces.h membership/observers/evidence/recorder.cpp \
 	membership/observers/evidence/recorder.h membership/observers/heard.h membership/observers/loss_meter.h \
-	membership/observers/near_misses.h membership/observers/reporting.cpp membership/observers/reporting.h \
+	membership/observers/near_misses.h membership/observers/parts_watch.cpp membership/observers/parts_watch.h \
+	membership/observers/reporting.cpp membership/observers/reporting.h \
 	membership/observers/slew_meter.h membership/observers/status.cpp membership/observers/status.h \
 	membership/observers/status_values.cpp membership/observers/status_values.h membership/observers/wait_lines.cpp \
 	membership/observers/wait_lines.h membership/observers/watched_lines.cpp membership/observers/watched_lines.h \

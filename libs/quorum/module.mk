@@ -1,1 +1,1 @@
-EXTRA_DIST += libs/quorum/lease.h libs/quorum/reasons.h libs/quorum/rule.h
+EXTRA_DIST += libs/quorum/lease.h libs/quorum/need.h libs/quorum/reasons.h libs/quorum/rule.h

@@ -27,7 +27,7 @@ enum class Provider : std::uint8_t { none, votequorum, majority, all };
 enum class Arbiter : std::uint8_t { none, device, witness };
 enum class Preference : std::uint8_t { lowest, highest, list };
 
-// The votes that a rule or a count asks for. The worker's travels to membership as one word of shared memory.
+// The votes that a rule or a count asks for.
 struct Threshold {
     std::uint32_t votes = 0;
     NodeId tie_breaker = 0;  // with this node among them, one vote less will do
@@ -35,6 +35,7 @@ struct Threshold {
     bool met_by(std::uint64_t present, NodeSpan nodes) const {
         return present >= votes || (present + 1 == votes && tie_breaker != 0 && among(nodes, tie_breaker));
     }
+    bool operator==(const Threshold&) const = default;
     std::uint64_t word() const { return std::uint64_t{tie_breaker} << 32 | votes; }
     static Threshold of(std::uint64_t word) { return {static_cast<std::uint32_t>(word), static_cast<NodeId>(word >> 32)}; }
 };

@@ -72,7 +72,7 @@ struct alignas(64) SegmentPage {
     Word quorum;
     // 0x240 membership, for a worker: bytes behind `numbered` beyond which it takes no request; 0: no bound
     Word admitted;
-    // 0x248 the quorum worker, for membership: quorum::Threshold; 0: it does not say
+    // 0x248 the quorum worker, for membership: the first word of quorum::Need
     Word votes_needed;
     // 0x250 the cpg worker, for membership: wire::Fencers
     Word fencers;
@@ -80,7 +80,9 @@ struct alignas(64) SegmentPage {
     Word unstored_from;
     // 0x260 a client, for its worker: events that it has taken, long before `tail` shows them; 0: it does not say
     Word events_taken;
-    unsigned char rest[kPage - 0x268];
+    // 0x268 the quorum worker, for membership: the second word of quorum::Need
+    Word also_needed;
+    unsigned char rest[kPage - 0x270];
 };
 static_assert(sizeof(SegmentPage) == kPage);
 static_assert(offsetof(SegmentPage, head) == 0x40 && offsetof(SegmentPage, served) == 0x80);

@@ -31,6 +31,16 @@ struct Membership {
         Warnings<kSentenceMax> troubles;
         MOTET_FIELDS(identity, key, lacks_key, cluster_copy, addresses, troubles)
     };
+    struct Parts {
+        struct Ends {
+            NodeId low = 0, high = 0;
+            MOTET_FIELDS(low, high)
+        };
+        std::vector<Ends> bad_links;
+        std::vector<NodeId> chosen;
+        Text<kSentenceMax> text;
+        MOTET_FIELDS(bad_links, chosen, text)
+    };
     struct Family {
         std::uint64_t link = 0;
         Text<8> ip_version;
@@ -101,6 +111,7 @@ struct Membership {
     Text<kSentenceMax> not_in_force;
     std::vector<Family> families;
     std::optional<Wait> wait;
+    std::optional<Parts> parts;
     std::vector<NodeId> bad_links_to, peers_alone, members_without_quorum, peers_with_bad_links;
     std::vector<NodeId> peers_not_joining;
     std::vector<std::string> late_workers;
@@ -116,7 +127,7 @@ struct Membership {
     MOTET_FIELDS(node, name, cluster, state, ring, members, transport, encrypted, witness, witness_state, sync, quorate,
                  unenforced, not_in_force, tries_links, families, bad_links_to, wait, peers_alone, late_workers, timeout_ms,
                  syncing_ms, slew_ppm, losses, pause, late_token, lost, members_without_quorum, peers_not_joining,
-                 peers_with_bad_links, stays_alone, counters, links, rejected, knet)
+                 peers_with_bad_links, stays_alone, parts, counters, links, rejected, knet)
 };
 
 }  // namespace motet::status

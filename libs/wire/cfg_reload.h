@@ -27,6 +27,8 @@ inline constexpr std::size_t kReloadStepSize = 40;   // without the text
 inline constexpr std::uint8_t kTriesLinks = 1;   // the node can
 inline constexpr std::uint8_t kLosesLink = 2;    // its file changes or removes a link
 inline constexpr std::uint8_t kSkipsTrial = 4;   // its administrator wants no trial
+// The node puts totem.rrp_mode into force at a reload. One of 0.8 waits for a restart, as Corosync does.
+inline constexpr std::uint8_t kReloadsRrpMode = 8;
 
 struct ReloadMessage {
     ReloadStep step = ReloadStep::prepare;

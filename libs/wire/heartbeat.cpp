@@ -40,7 +40,7 @@ void write_nodes(Writer& out, std::span<const NodeId> nodes) {
 
 bool tells_of_waits(const Heartbeat& beat) {
     return beat.wait.node != 0 || !beat.ended_sessions.empty() || !beat.may_be_quorate.empty() || beat.witness ||
-           beat.highest_probe != 0;
+           beat.highest_probe != 0 || beat.links;
 }
 
 Malformed read_waits(Reader& in, Heartbeat& beat) {
@@ -133,7 +133,7 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
     if (in.remaining() >= sizeof(std::uint64_t))
         if (const std::uint64_t stored = in.u64(); stored != kNotStored) beat.stored = stored;
     if (in.remaining() >= sizeof(std::uint64_t)) beat.probes_sent = in.u64();
-    constexpr std::size_t kLeastOfWaits = 13, kLeastOfWitness = 9;
+    constexpr std::size_t kLeastOfWaits = 13, kLeastOfWitness = 9, kLeastOfLinks = 15;
     if (in.remaining() >= kLeastOfWaits) {
         if (const Malformed waits = read_waits(in, beat); waits != Malformed::none) return {{}, waits};
         if (in.remaining() >= kLeastOfWitness)
@@ -141,6 +141,11 @@ Decoded<Heartbeat> decode_heartbeat(ByteView frame) {
                 return {{}, report};
         // It is shorter than any report of witnesses, and so cannot be taken for one.
         if (in.remaining() >= sizeof(std::uint64_t)) beat.highest_probe = in.u64();
+        if (in.remaining() >= kLeastOfLinks) {
+            if (in.u8() == 0) beat.witness.reset();
+            if (const Malformed links = read_link_reports(in, beat.links.emplace()); links != Malformed::none)
+                return {{}, links};
+        }
     }
     if ((flags & kSteppedAside) != 0) beat.departure = std::max(reason, Departure::unknown);
     if (tag != kTag || beat.session == 0 || beat.probe.sent.ns < 0) return {{}, Malformed::value};
@@ -168,8 +173,11 @@ void encode_heartbeat(const Heartbeat& beat, Bytes& out) {
     if (beat.stored || beat.probes_sent != 0 || waits) w.u64(beat.stored.value_or(kNotStored));
     if (beat.probes_sent != 0 || waits) w.u64(beat.probes_sent);
     if (waits) write_waits(w, beat);
-    if (beat.witness) write_witness(w, *beat.witness);
-    if (beat.highest_probe != 0) w.u64(beat.highest_probe);
+    if (beat.witness || beat.links) write_witness(w, beat.witness.value_or(WitnessReport{}));
+    if (beat.highest_probe != 0 || beat.links) w.u64(beat.highest_probe);
+    if (!beat.links) return;
+    w.u8(beat.witness ? 1 : 0);  // An empty report has only kept its place.
+    write_link_reports(w, *beat.links);
 }
 
 }  // namespace motet::wire

@@ -12,6 +12,7 @@
 #include "libs/wire/departure.h"
 #include "libs/wire/file_rule.h"
 #include "libs/wire/header.h"
+#include "libs/wire/link_report.h"
 
 namespace motet::wire {
 
@@ -80,6 +81,8 @@ struct Heartbeat {
     std::optional<WitnessReport> witness;
     // Of the answer to a probe that was overtaken: the highest number of that session that has come.
     std::uint64_t highest_probe = 0;
+    // A node of 0.8 sends none.
+    std::optional<LinkReports> links;
 };
 
 // Never 0, and the same on every machine.

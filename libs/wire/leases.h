@@ -29,8 +29,8 @@ struct LeaseTable {
     // is sick, and the device's server has to give it up.
     enum class Device : std::uint8_t { counts, not_yet, withheld } device = Device::counts;
     std::vector<NodeId> bad_links = {};  // a quorate ring is heard, and keeps this node out for its links to these
-    // The sequence of the ring in which this node, under sbd, has lost peers without which the nodes are no quorum. It
-    // is 0 again when the disk has taken a write.
+    // The sequence of the ring in which this node, under sbd, has lost its quorum, or peers without which the nodes
+    // are no quorum. It is 0 again when the disk has taken a write.
     std::uint64_t disk_doubted_since = 0;
     std::vector<NodeId> stopped = {};  // these have stopped in order, and have not been in a ring with this node since
 

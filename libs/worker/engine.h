@@ -19,6 +19,7 @@
 #include "libs/control/messages.h"
 #include "libs/feed/feed.h"
 #include "libs/metrics/values.h"
+#include "libs/quorum/need.h"
 #include "libs/wire/fencers.h"
 #include "libs/wire/leases.h"
 #include "libs/worker/requests.h"
@@ -105,7 +106,7 @@ public:
     virtual void on_leases(const wire::LeaseTable&) {}
     virtual Instant expires() const { return kNever; }
     virtual wire::QuorumState quorum_state() const { return {}; }
-    virtual quorum::Threshold votes_needed() const { return {}; }
+    virtual quorum::Need votes_needed() const { return {}; }
     // Of the worker that serves cfg: what has become of feed::kOperationTryLinks.
     virtual void on_verdict(std::uint64_t /*number*/, std::string_view /*failure*/) {}
     // Of the worker that serves sam.

@@ -233,7 +233,11 @@ void Worker::publish() {
 void Worker::publish_quorum_state() {
     const std::uint64_t word = engine_->quorum_state().word();
     ring::Word& shared = started_.submit.page()->quorum;
-    if (word != 0) started_.submit.page()->votes_needed.store(engine_->votes_needed().word(), std::memory_order_relaxed);
+    if (word != 0) {
+        const quorum::Need need = engine_->votes_needed();
+        started_.submit.page()->votes_needed.store(need.threshold.word(), std::memory_order_relaxed);
+        started_.submit.page()->also_needed.store(need.second_word(), std::memory_order_relaxed);
+    }
     if (word == 0 || word == shared.load(std::memory_order_relaxed)) return;
     const std::uint64_t before = shared.exchange(word, std::memory_order_release);
     status_dirty_ = true;

@@ -12,7 +12,7 @@ using leases::next_multiple;
 
 Heartbeats::Heartbeats(const Config& config, std::uint64_t session, leases::Leases& leases, const Gossip& gossip,
                        Output& out)
-    : session_(session), leases_(leases), gossip_(gossip), out_(out), turn_(config.self) {
+    : session_(session), leases_(leases), gossip_(gossip), out_(out), map_(config.self, session), turn_(config.self) {
     MOTET_ASSERT(session != 0);
     reconfigure(config);
 }
@@ -52,6 +52,13 @@ void Heartbeats::takes_part(NodeId node, bool heartbeats) {
     leases_.takes_part(node, heartbeats);
 }
 
+void Heartbeats::on_votes_needed(const quorum::Need& need) {
+    if (need == need_) return;
+    need_ = need;
+    if (need.device != quorum::Need::Device::untried) device_refuses_ = need.device == quorum::Need::Device::refuses;
+    follow_links_soon();
+}
+
 // --- from peers
 
 bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
@@ -59,6 +66,7 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
     if (from == nullptr) return false;
     const NodeId node = beat.header.nodeid;
     if (!from->heartbeats) takes_part(node, true);
+    const std::pair link_before{from->link.good(), from->link.usable()};
     const bool fresh = beat.answer ? on_answer(node, *from, beat, now) : on_probe(node, *from, beat, now);
     if (fresh) {
         Report& report = from->report;
@@ -71,8 +79,10 @@ bool Heartbeats::on_heartbeat(const wire::Heartbeat& beat, Instant now) {
         }
         report.quorate = beat.quorate;
         if (!beat.answer) report.waits_for = beat.wait.node, report.waits_until = now + milliseconds(beat.wait.ms);
+        if (beat.wants_lease && beat.lease_ms != 0) report.timeout = milliseconds(beat.lease_ms);
         if (gossip_.take(beat, report)) tell_non_members();
     }
+    if (link_before != std::pair{from->link.good(), from->link.usable()}) follow_links_soon();
     // To look at all peers for each heartbeat would cost too much. With a round's last answer it saves a wake-up.
     deadline_ = std::min(deadline_, probe_due(node, *from));
     if (fresh && beat.answer && unanswered_ > 0 && --unanswered_ == 0) schedule();
@@ -88,6 +98,8 @@ bool Heartbeats::proves_rollback(const wire::Heartbeat& beat) const {
 void Heartbeats::begin_session(std::uint64_t session) {
     MOTET_ASSERT(session != 0 && session != session_);
     session_ = session;
+    map_.begin_session(session);
+    follow_links_soon();
     for (auto& [node, peer] : peers_) {
         peer.session = 0;
         peer.report = {};
@@ -96,7 +108,8 @@ void Heartbeats::begin_session(std::uint64_t session) {
     schedule();
 }
 
-void Heartbeats::take_list(Peer& peer, const wire::Heartbeat& beat) {
+void Heartbeats::take_list(Peer& peer, const wire::Heartbeat& beat, Instant now) {
+    if (map_.take(beat.header.nodeid, peer, beat, now)) follow_links_soon();
     peer.report.has_ours = beat.has_reachable;
     if (!beat.reachable || (peer.report.digest != 0 && *beat.reachable == peer.report.reachable)) return;
     // The few probes at rest can all pass a link that loses half of them, and the peer will rely on this node's report.
@@ -130,6 +143,7 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     if (beat.session != peer.session) {
         peer.urgent = true;
         peer.report.has_ours = 0;
+        peer.report.has_stamp = 0;
         send(from, peer, answer, now);
         return false;
     }
@@ -139,7 +153,7 @@ bool Heartbeats::on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, 
     }
     if (beat.probe.number <= peer.last_probe) return false;
     peer.last_probe = beat.probe.number;
-    take_list(peer, beat);  // the answer says whether it is admitted
+    take_list(peer, beat, now);  // the answer says whether it is admitted
     leases_.on_probe(beat, peer.link.usable(), answer, now);
     if (beat.wait.node != 0) leases_.vouch(answer, now);
     // It has come to count this node as a member, so it will grant what it has refused before.
@@ -170,7 +184,7 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
         // The silence between two processes says nothing of the link.
         if (peer.considered()) peer.considered_since = now;
     }
-    take_list(peer, beat);
+    take_list(peer, beat, now);
     peer.link.answered(beat.probe.number);
     update_reachable(from, peer);
     peer.round_trip = now - beat.probe.sent;
@@ -181,10 +195,8 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
     // A link that works again proves that within milliseconds.
     peer.urgent |= !peer.link.good();
     if (peer.link.good() && !was_good) {
-        // After a split many links come back together, and the last of them brings the news of all.
-        const auto proving = [](const auto& each) { return each.second.link.usable() && !each.second.link.good(); };
-        peer.urgent |= !peer.member;
-        if (std::ranges::none_of(peers_, proving)) tell_non_members();
+        // A peer that goes by `admits` waits for that.
+        peer.urgent |= !peer.member && !(map_.chooses() && peer.chooses());
     }
     return true;
 }
@@ -195,6 +207,7 @@ void Heartbeats::on_time(Instant now) {
     if (now < deadline_) return;
     if (closed_until_ <= now) closed_until_ = {};
     forget_removed(now);
+    follow_links(now);
     if (round_due_ <= now) probe_in_turn(now);
     for (auto& [node, peer] : peers_) {
         if (probe_due(node, peer) > now) continue;
@@ -219,7 +232,9 @@ void Heartbeats::probe_in_turn(Instant now) {
     unanswered_ = 0;
     std::uint64_t votes = config_.votes;
     auto at = peers_.upper_bound(turn_);
-    const std::uint32_t enough = needed().votes;
+    const bool device_votes = need_.device == quorum::Need::Device::votes;
+    const std::uint32_t enough =
+        need_.threshold.votes - (device_votes ? std::min(need_.arbiter_votes, need_.threshold.votes) : 0);
     for (std::size_t i = 0; i < peers_.size() && (i * 2 < peers_.size() || votes < enough); ++i, ++at) {
         if (at == peers_.end()) at = peers_.begin();
         auto& [node, peer] = *at;
@@ -262,7 +277,7 @@ Instant Heartbeats::in_doubt_due(const Peer& peer, Instant soon) const {
 }
 
 void Heartbeats::schedule() {
-    deadline_ = round_due_;
+    deadline_ = std::min({round_due_, follow_due_, map_.deadline()});
     for (const auto& [node, peer] : peers_) deadline_ = std::min(deadline_, probe_due(node, peer));
 }
 
@@ -284,6 +299,8 @@ void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat, Instant now) 
     beat.quorate = leases_.quorate();
     leases_.stamp(beat, now);
     gossip_.stamp(beat, peers_, now);
+    map_.stamp(beat, peer, now);
+    beat.links->closed = closed();
     beat.has_reachable = peer.report.digest;
     if (peer.report.has_ours != digest_) {
         beat.reachable = reachable_;
@@ -302,14 +319,25 @@ void Heartbeats::tell_non_members() {
 
 void Heartbeats::depart(wire::Departure reason, Instant now) {
     MOTET_ASSERT(reason != wire::Departure::none);
+    follow_links(now);
     for (auto& [node, peer] : peers_) {
         if (peer.considered() || closed()) peer.left = reason;
         if (peer.considered()) send_probe(node, peer, now);
     }
 }
 
+void Heartbeats::depart_from(std::span<const NodeId> nodes, wire::Departure reason, Instant now) {
+    for (const NodeId node : nodes) {
+        Peer& peer = peers_.at(node);
+        peer.left = reason;
+        send_probe(node, peer, now);
+    }
+}
+
 void Heartbeats::farewell(Instant now) {
     MOTET_ASSERT(leases_.ringless());
+    closed_until_ = kNever;
+    follow_links(now);
     for (auto& [node, peer] : peers_) {
         // Twice: a peer that misses it waits until the lease has run out.
         send_probe(node, peer, now);
@@ -334,29 +362,80 @@ void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
         const bool considered = std::ranges::binary_search(nodes, node);
         if (peer.considered() && !considered) peer.lost_at = now;
         peer.considered_since = considered ? std::min(peer.considered_since, now) : kNever;
+        if (!considered) peer.outside_since = kNever;
     }
+    follow_links_soon();
     schedule();
 }
 
-// Without quorum nobody knows whom a device or a witness would vote for. If its vote were left out, every node might seem
-// indispensable, and with a dead link no ring would ever form to ask it. The file's tie breaker does not count: a tie goes
-// by the last quorate ring, which that node may have forgotten.
-quorum::Threshold Heartbeats::needed() const {
-    if (needed_.votes != 0) return needed_;
-    const quorum::Rule& rule = config_.rule;
-    quorum::Threshold needed = rule.threshold(rule.expected_in_ring());
-    if (needed.votes != 0) needed.votes -= std::min(needed.votes - 1, rule.device_votes);
-    return needed;
+// --- the parts
+
+// The witness gets sixteen requests in T, and is missed after half of them, as a link is.
+wire::LinkReport::Content Heartbeats::own_report(Instant now) const {
+    const bool witness = config_.rule.has_witness();
+    const bool reached = witness ? leases_.witness().heard_until() - config_.timeout / 2 > now : !device_refuses_;
+    return {.votes = config_.votes,
+            .quorate = need_.has_quorum,
+            .needed = need_.threshold,
+            .tie_ring = need_.tie_ring,
+            .arbiter_votes = reached ? need_.arbiter_votes : 0,
+            .all_need_arbiter = witness,
+            .good = {},
+            .poor = {}};
 }
 
-bool Heartbeats::needs_outsiders(Instant now) const {
-    if (needed_.votes == 0 || closed()) return false;
-    std::vector<NodeId> nodes = leases_.members();
-    const FailureDetector judge = detector(now);
-    if (judge.is_quorum(nodes)) return false;
+// A node with a longer T would still list a dead one when the others choose, and take one of those for the loser.
+Duration Heartbeats::shortest_timeout() const {
+    Duration shortest = config_.timeout;
     for (const auto& [node, peer] : peers_)
-        if (!peer.member && peer.link.good() && peer.report.admits && !peer.report.quorate) nodes.push_back(node);
-    return judge.is_quorum(nodes);
+        if (peer.member && peer.report.timeout != Duration{}) shortest = std::min(shortest, peer.report.timeout);
+    return shortest;
+}
+
+void Heartbeats::follow_links(Instant now) {
+    followed_at_ = now;
+    follow_due_ = kNever;
+    map_.update({own_report(now), closed(), ring_works_, shortest_timeout(), round()}, peers_, now);
+}
+
+// One search serves for all the news of a moment. That moment grows with the cluster, as the search and the news do.
+void Heartbeats::follow_links_soon() {
+    follow_due_ = followed_at_ + kCoalesce * (1 + static_cast<std::int64_t>(peers_.size()) / kPeersForAPause);
+    deadline_ = std::min(deadline_, follow_due_);
+}
+
+std::vector<NodeId> Heartbeats::outside(std::span<const NodeId> nodes, Instant now) {
+    follow_links(now);
+    schedule();
+    std::vector<NodeId> found;
+    if (!map_.has_lasted(now - round() * kRoundsToAgree)) return found;
+    for (const NodeId node : nodes)
+        if (const auto peer = peers_.find(node); peer != peers_.end() && map_.is_outside(node, peer->second))
+            found.push_back(node);
+    return found;
+}
+
+bool Heartbeats::has_to_part(Instant now) const {
+    return std::ranges::any_of(peers_, [&](const auto& each) {
+        return each.second.outside_since <= now - config_.timeout / 2 && (!need_.has_quorum || each.second.link.failing());
+    });
+}
+
+std::vector<NodeId> Heartbeats::bad_links(Instant now) const {
+    std::vector<NodeId> nodes;
+    if (!all_members_report(peers_)) return nodes;
+    for (const auto& [node, peer] : peers_)
+        if (std::max(peer.link.bad_since(), peer.considered_since) <= now - config_.timeout) nodes.push_back(node);
+    return nodes;
+}
+
+bool Heartbeats::needs_outsiders() const {
+    if (!need_.has_quorum || closed() || !map_.chooses()) return false;
+    std::vector<NodeId> nodes = leases_.members();
+    if (map_.would_be_quorate_in(nodes)) return false;
+    for (const auto& [node, peer] : peers_)
+        if (!peer.member && peer.link.good() && !peer.report.closed && !peer.report.quorate) nodes.push_back(node);
+    return map_.would_be_quorate_in(nodes);
 }
 
 std::vector<NodeId> Heartbeats::kept_out_by(Instant now) const {

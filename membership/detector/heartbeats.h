@@ -1,15 +1,17 @@
 // The exchange of heartbeats with all peers, as a state machine: when to probe whom, and what the answers say of the links.
-// It runs beside Totem, in every state of it. Leases and Gossip fill in and read their own parts of each heartbeat.
+// It runs beside Totem, in every state of it. Leases, Gossip and LinkMap fill in and read their own parts of each
+// heartbeat.
 #pragma once
 #include <cstdint>
 #include <map>
 #include <span>
 #include <vector>
 
+#include "libs/quorum/need.h"
 #include "libs/wire/heartbeat.h"
 #include "libs/wire/leases.h"
-#include "membership/detector/failure_detector.h"
 #include "membership/detector/gossip.h"
+#include "membership/detector/link_map.h"
 #include "membership/detector/merge_policy.h"
 #include "membership/leases/leases.h"
 
@@ -48,24 +50,36 @@ public:
     Instant deadline() const { return deadline_; }
     // Totem's frames and the synchronisation show whether a node takes part in heartbeats.
     void takes_part(NodeId node, bool heartbeats);
-    void on_votes_needed(quorum::Threshold needed) { needed_ = needed; }
+    void on_votes_needed(const quorum::Need& need);
+    // Whether this node is quorate in a ring that works. To be told before on_time() and outside().
+    void on_ring_works(bool works) { ring_works_ = works; }
 
     // Before the leases are told the same. Ascending.
     void set_members(std::span<const NodeId> members);
-    // After the leases have been told of the members: the failure detector watches these nodes. Ascending.
+    // After the leases have been told of the members: Totem counts on these nodes. Ascending.
     void set_considered(std::span<const NodeId> nodes, Instant now);
     // Non-members wait for news from this node: that it gives their leases back, that it admits them, and which ring is
     // quorate.
     void tell_non_members();
     // The others are told that this node leaves them, and why.
     void depart(wire::Departure reason, Instant now);
+    // The same, but only these are left.
+    void depart_from(std::span<const NodeId> nodes, wire::Departure reason, Instant now);
     // The node merges with nobody until then.
     void stay_alone(Instant until) { closed_until_ = until; }
     // The last heartbeats of this process, after the leases are dropped and depart().
     void farewell(Instant now);
 
+    // Those of these nodes that belong in another part. None while the choice is new.
+    std::vector<NodeId> outside(std::span<const NodeId> nodes, Instant now);
+    // Whether a considered node has been in another part for so long that all nodes have the same reports. A link that
+    // is recovering costs a quorate ring no member.
+    bool has_to_part(Instant now) const;
+    const LinkMap& link_map() const { return map_; }
+    // For Health: the considered nodes whose link has been bad for the whole time-out.
+    std::vector<NodeId> bad_links(Instant now) const;
     // The last count was quorate, and the next will be only with nodes outside that are ready to merge.
-    bool needs_outsiders(Instant now) const;
+    bool needs_outsiders() const;
     // If a quorate ring is heard that does not merge with this one: its nodes that this one has long had no good link to.
     std::vector<NodeId> kept_out_by(Instant now) const;
 
@@ -73,12 +87,9 @@ public:
     const Peers& peers() const { return peers_; }
     // False for a node that has left the file, though it may still be among the peers. Its silence is no bad link.
     bool may_hear(NodeId node) const { return !config_.block_unlisted || config_.nodes.contains(node); }
-    FailureDetector detector(Instant now) const {
-        return {peers_, config_.self, config_.votes, needed(), config_.timeout, now};
-    }
     // A majority that is not counted yet is about to have quorum, unless a node with bad links keeps it from counting.
     MergePolicy merge_policy() const {
-        return {peers_, leases_.quorate() || (leases_.is_majority() && !leases_.counted()), closed()};
+        return {peers_, map_, leases_.quorate() || (leases_.is_majority() && !leases_.counted()), closed()};
     }
 
 private:
@@ -87,14 +98,20 @@ private:
     static constexpr std::int64_t kBackOff = 4;
     // With so many peers an answer is overdue only after a round.
     static constexpr std::int64_t kPeersToWaitARound = 32;
+    // News of a link reaches the nodes at different moments, and until it has reached all, their parts differ.
+    static constexpr std::int64_t kRoundsToAgree = 2;
+    static constexpr std::int64_t kPeersForAPause = 4;
     // A delay that has lasted for some multiples of so many answers is taken for the length of the path.
     static constexpr std::int64_t kAnswersToForget = 64;
 
     Duration round() const { return config_.timeout / leases::kRoundsPerLease; }
-    quorum::Threshold needed() const;
+    wire::LinkReport::Content own_report(Instant now) const;
+    Duration shortest_timeout() const;
+    void follow_links(Instant now);
+    void follow_links_soon();
 
     Peer* peer(NodeId node);  // null: not a node of ours, or there is no room
-    void take_list(Peer& peer, const wire::Heartbeat& beat);
+    void take_list(Peer& peer, const wire::Heartbeat& beat, Instant now);
     void update_reachable(NodeId node, const Peer& peer);
     bool on_probe(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now);
     bool on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now);
@@ -113,8 +130,12 @@ private:
     const Gossip& gossip_;
     Output& out_;
     Peers peers_;
-    quorum::Threshold needed_;  // by the worker's last count, if that was quorate
-    Instant closed_until_;      // to merges; zero: open
+    LinkMap map_;
+    quorum::Need need_;
+    bool device_refuses_ = false;  // the last time that its vote could have counted
+    bool ring_works_ = false;
+    Instant followed_at_, follow_due_;
+    Instant closed_until_;  // to merges; zero: open
     Instant round_due_, deadline_;
     std::size_t unanswered_ = 0;     // of this round's probes
     NodeId turn_;                    // the next round begins behind this peer

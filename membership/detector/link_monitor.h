@@ -37,18 +37,16 @@ public:
     bool has_lost() const { return streak_ < std::min<std::uint64_t>(answered_, kDoubtStreak); }
     // It has lost one of its last probes.
     bool suspected() const { return streak_ < std::min<std::uint64_t>(answered_, kCleanStreak); }
+    bool failing() const { return score_ >= kScoreFailing && !usable(); }
     bool saturated() const { return score_ == kScoreMax; }
     // Since when the score has not been 0; kNever if it is.
     Instant troubled_since() const { return troubled_since_; }
     Instant bad_since() const { return good_ ? kNever : troubled_since_; }
-    // For a link that is failing now: since when it has been losing too much, and since when it has not been usable.
-    // kNever for any other link.
-    Instant lossy_since() const { return failing() ? troubled_since_ : kNever; }
-    Instant dead_since() const { return failing() ? unusable_since_ : kNever; }
+    // kNever if it is usable.
+    Instant unusable_since() const { return usable() ? kNever : unusable_since_; }
 
 private:
     void count_answer();
-    bool failing() const { return score_ >= kScoreFailing && !usable(); }
 
     static constexpr std::uint64_t kWindow = 64;
     static constexpr int kPerProbe = 13, kPerAnswer = 20;

@@ -1,48 +1,34 @@
 // Which nodes outside the ring Totem may hear of. A view of the peers at one moment; it keeps no state.
 //
-// Every attempt to merge stops the ring, and one with a node that cannot reach all members stops it for `consensus`. So a
-// quorate ring waits until the links of the other node are good. A ring without quorum has nothing to lose.
+// Every attempt to merge stops the ring, and one with a node that cannot reach all members stops it for `consensus`. So two
+// rings merge only when both name the same part.
 #pragma once
-#include "membership/detector/peer.h"
+#include "membership/detector/link_map.h"
 
 namespace motet::detector {
 
 class MergePolicy {
 public:
     // `closed`: this node merges with nobody.
-    MergePolicy(const Peers& peers, bool quorate, bool closed)
-        : peers_(peers), quorate_(quorate), closed_(closed), usable_(all_members_report(peers)) {
+    MergePolicy(const Peers& peers, const LinkMap& map, bool quorate, bool closed)
+        : peers_(peers), map_(map), quorate_(quorate), closed_(closed) {
         // Where files differ, a ring can be at work although this node has no quorum in it.
         for (const auto& [node, peer] : peers) quorate_ = quorate_ || (peer.member && peer.at_work());
     }
 
-    // This node's half of the decision, which it tells the peer: for a quorate ring the link is good, and the peer
-    // reaches every member that this node reaches.
+    // This node's half of the decision, which it tells the peer.
     bool admits(NodeId node) const {
         const Peer& asking = peers_.at(node);
-        if (closed_ || !(quorate_ ? asking.link.good() : asking.link.usable())) return false;
-        if (!usable_ || !quorate_) return true;
-        const Report& report = asking.report;
-        return std::ranges::all_of(peers_, [&](const auto& each) {
-            const auto& [id, peer] = each;
-            return id == node || !peer.member || !peer.link.usable() || report.reaches(id);
-        });
+        if (closed_ || !asking.link.usable()) return false;
+        if (!by_parts(asking)) return !quorate_ || asking.link.good();
+        return asking.in_part && map_.offer() != 0 && asking.report.part == map_.offer();
     }
 
     // Both halves. Of a node without heartbeats nothing is known, and Totem tries.
     bool may_merge(NodeId node) const {
         const auto found = peers_.find(node);
         if (found == peers_.end() || !found->second.heartbeats) return !closed_;
-        return found->second.report.admits && admits(node);
-    }
-
-    // A ring without quorum that a quorate one admits goes there first: it must not bring a node along that would be
-    // refused.
-    bool postpones(NodeId node) const {
-        const auto invites = [](const auto& each) { return each.second.at_work() && each.second.report.admits; };
-        const auto found = peers_.find(node);
-        return usable_ && !quorate_ && found != peers_.end() && !found->second.report.quorate &&
-               std::ranges::any_of(peers_, invites);
+        return (by_parts(found->second) || found->second.report.admits) && admits(node);
     }
 
     // Each new ring makes the applications exchange their states, and after a split the links come back one by one. So a
@@ -53,7 +39,8 @@ public:
     bool awaits_others(NodeId node, Duration patience, Instant now) const {
         const auto is_new = [&](const Peer& peer) { return peer.link.usable() && now - peer.usable_since < patience; };
         const auto found = peers_.find(node);
-        if (!usable_ || found == peers_.end() || !is_new(found->second) || found->second.report.quorate) return false;
+        if (!all_members_report(peers_) || found == peers_.end() || !is_new(found->second) || found->second.report.quorate)
+            return false;
         const Instant lost_at = found->second.lost_at;
         const bool restarted = found->second.session_since > lost_at;
         return std::ranges::any_of(peers_, [&](const auto& each) {
@@ -67,8 +54,11 @@ public:
     }
 
 private:
+    bool by_parts(const Peer& peer) const { return map_.chooses() && peer.chooses(); }
+
     const Peers& peers_;
-    bool quorate_, closed_, usable_;
+    const LinkMap& map_;
+    bool quorate_, closed_;
 };
 
 }  // namespace motet::detector

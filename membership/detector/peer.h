@@ -22,12 +22,18 @@ struct Report {
     std::uint32_t digest = 0;    // of `reachable`; 0: it has sent no list yet
     std::uint32_t has_ours = 0;  // the digest of the list of this node that it has
     std::uint64_t stored = 0;
+    Duration timeout{};  // its T; zero: it has not asked for a lease yet
     // For the log: a node that tries to return at once takes its reason back before the others have a ring without it.
     wire::Departure last_departure = wire::Departure::none;
     Instant departed_at{};
     // For the log too: the node whose lease keeps the peer from counting a ring.
     NodeId waits_for = 0;
     Instant waits_until{};
+
+    // As in wire::LinkReports.
+    bool by_totem = false, closed = false;
+    std::uint32_t part = 0;
+    std::uint64_t has_stamp = 0;
 
     bool reaches(NodeId node) const { return std::ranges::binary_search(reachable, node); }
 };
@@ -60,6 +66,14 @@ struct Peer {
     Instant usable_since;  // when the link last became so
     Report report;
 
+    // For LinkMap.
+    bool sends_links = false;                     // false for 0.8, and for nodes that have never been heard
+    bool in_part = false;                         // By the reports it belongs in one ring with this node.
+    Instant outside_since = kNever;               // since when it has been considered, and in another part
+    std::uint64_t told_stamp = 0, told_news = 0;  // what the last heartbeats to it had
+    NodeId passed_on = 0;                         // whose report it has got last
+    bool chooses() const { return heartbeats && sends_links && !report.by_totem; }
+
     bool at_work() const { return report.quorate && link.usable(); }
     // Where links are taken in turn, all of our probes may take the sound one and all of our answers the other.
     bool loses_heartbeats_of(NodeId self) const { return heartbeats && !(link.good() && report.reaches(self)); }
@@ -67,7 +81,7 @@ struct Peer {
 
 using Peers = std::map<NodeId, Peer>;  // at most kNodesMax
 
-// Whether every member takes part in heartbeats. Otherwise Totem's own rules alone decide who is in the ring.
+// Whether every member takes part in heartbeats.
 inline bool all_members_report(const Peers& peers) {
     return std::ranges::all_of(peers, [](const auto& each) { return !each.second.member || each.second.heartbeats; });
 }

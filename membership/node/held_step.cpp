@@ -31,7 +31,7 @@ leases::Wait HeldStep::granted() const { return leases_.wait(sync_.all_motet() &
 // But Corosync gives no lease back, and only a common ring shows that it holds none.
 bool HeldStep::may_interrupt(NodeId node, Instant now) const {
     if (step_.service != sync::kCmap) return false;
-    if (heartbeats_.needs_outsiders(now)) return true;
+    if (heartbeats_.needs_outsiders()) return true;
     if (leases_.is_majority()) {
         const auto peer = heartbeats_.peers().find(node);
         return peer != heartbeats_.peers().end() && !peer->second.heartbeats && leases_.granted_until(node) > now;
@@ -51,7 +51,7 @@ Wait HeldStep::wait(Instant now) const {
     };
     if (const NodeId node = leases_.lacks_lease_of(now); node != 0)
         consider(Wait::For::member, node, since_ + config_.totem.token);
-    else if (heartbeats_.needs_outsiders(now))
+    else if (heartbeats_.needs_outsiders())
         consider(Wait::For::outsiders, 0, since_ + config_.totem.token);
     const leases::Wait lease = granted();
     consider(lease.inherited ? Wait::For::inherited_lease : Wait::For::lease, lease.node, lease.until);

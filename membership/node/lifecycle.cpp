@@ -42,7 +42,7 @@ void Lifecycle::start(Instant now) {
 void Lifecycle::read_quorum_state(Instant now) {
     if (phase_ == Phase::waiting || phase_ == Phase::ended) return;
     Worker* const quorum = workers_.serving(sync::kQuorum);
-    node_.on_votes_needed(quorum != nullptr ? quorum->votes_needed() : quorum::Threshold{});
+    if (quorum != nullptr) node_.on_votes_needed(quorum->votes_needed());
     auto state = quorum != nullptr ? quorum->take_quorum_state() : std::nullopt;
     if (!state || (state->stalled && ends_for_fencer())) return;
     state->stalled = state->stalled && workers_.fencers().sbd;  // Only its watchdog needs the node to stay alone.

@@ -141,6 +141,7 @@ void Node::on_time(Instant now) {
     totem_.on_time(now, *this);
     follow_totem();
     if (started() && std::min(heartbeats_.deadline(), leases_.deadline()) <= now) {
+        heartbeats_.on_ring_works(ring_works());
         heartbeats_.on_time(now);
         if (leases_.deadline() <= now) leases_.publish(now, false);
         detect_failures();

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -112,8 +113,7 @@ public:
     bool clients_know() const { return leases_.confirmed(); }
     // The first one may be what the worker has told a predecessor of this process.
     void on_quorum_state(const wire::QuorumState& state, Instant now);
-    // The votes of nodes that keep the quorum of this one, as its worker counts; 0: those that the file asks for.
-    void on_votes_needed(quorum::Threshold needed) { heartbeats_.on_votes_needed(needed); }
+    void on_votes_needed(const quorum::Need& need) { heartbeats_.on_votes_needed(need); }
     void set_under_sbd(bool is, Instant now);
     bool under_sbd() const { return under_sbd_; }
     // As in wire::LeaseTable, but also without sbd, which may come later. While it is not 0, the disk is to be tried with a write.
@@ -162,6 +162,8 @@ public:
         std::string detail;
     };
     Departed take_departure() { return std::exchange(departure_, {}); }
+    // The choice by which this node has last given up nodes that others reach, since the last call; for the log.
+    std::optional<detector::Choice> take_parting() { return std::exchange(parting_, std::nullopt); }
     using Wait = node::Wait;
     // Of any member, or of the quorum device.
     Wait wait(Instant now) const;
@@ -193,9 +195,7 @@ private:
     void peer_leaves(NodeId node) override { leases_.on_leave(node); }
     bool may_merge(NodeId node) override;
     bool may_interrupt_sync(NodeId node) override { return held_.may_interrupt(node, now_); }
-    bool believes(NodeId accuser, NodeId accused) override { return heartbeats_.detector(now_).believes(accuser, accused); }
-    bool trusts_stranger(NodeId node) override { return heartbeats_.detector(now_).trusts_stranger(node); }
-    bool steps_aside(std::span<const NodeId> suspects) override;
+    std::vector<NodeId> outside(std::span<const NodeId> nodes) override;
     void leaves_for_missing_frames() override;
     void lease_table(const wire::LeaseTable& table) override;
     void granted(NodeId to, Instant until) override { transport_.store_grant(to, until); }
@@ -217,6 +217,7 @@ private:
     bool ring_works() const;
     void detect_failures();
     void follow_totem();
+    void note_parting(std::span<const NodeId> considered);
     void set_members(std::span<const NodeId> members, std::span<const NodeId> considered);
     void take_quorum_state(const wire::QuorumState& state);
     void ask_witness();
@@ -268,6 +269,7 @@ private:
     Service* owner(std::uint16_t owner) const;
     std::vector<Event> events_;
     Departed departure_;
+    std::optional<detector::Choice> parting_;
     std::uint64_t unknown_messages_ = 0;
     // What came up inside a step of Totem or of the synchronisation and must wait until that step is over.
     struct Deferred {

@@ -50,7 +50,7 @@ void Node::note_kind(ByteView frame) {
 
 bool Node::may_merge(NodeId node) {
     const detector::MergePolicy policy = heartbeats_.merge_policy();
-    if (!policy.may_merge(node) || policy.postpones(node)) return false;
+    if (!policy.may_merge(node)) return false;
     // A ring that is changing anyway takes all who are ready.
     return !leases_.counted() || !policy.awaits_others(node, std::min(config_.timeout() / 2, kMergeWaitMax), now_);
 }
@@ -80,6 +80,7 @@ void Node::token_visits(wire::Token& token, std::uint32_t stable) {
 // A ring is of no use to a member whose quorum has ended with a lease that it cannot get again.
 bool Node::ring_works() const {
     const totem::Config& times = config_.totem;
+    if (totem_.state() != totem::State::operational || !leases_.quorate()) return false;
     return ring_monitor_.has_worked(times.token + times.consensus, times.token, now_) && leases_.lacks_lease_of(now_) == 0;
 }
 
@@ -91,11 +92,9 @@ void Node::detect_failures() {
         depart(wire::Departure::missing_frames, "no ring has formed since it lost a member");
         return totem_.step_aside(now_, *this);
     }
-    if (!ring_works()) {
-        const detector::FailureDetector detector = heartbeats_.detector(now_);
-        if (steps_aside(detector.lossy())) return totem_.step_aside(now_, *this);
-        if (const std::vector<NodeId> dead = detector.dead(); !dead.empty()) return totem_.give_up(dead, now_, *this);
-    }
+    if (heartbeats_.has_to_part(now_))
+        if (const std::vector<NodeId> nodes = outside(totem_.considered()); !nodes.empty())
+            return totem_.give_up(nodes, now_, *this);
     if (totem_.state() == totem::State::operational && sync_.complete() && leases_.needs_new_ring(now_))
         totem_.start(now_, *this);
 }
@@ -143,14 +142,24 @@ void Node::end_isolation(Instant now) {
     start(now);
 }
 
-bool Node::steps_aside(std::span<const NodeId> suspects) {
-    const detector::FailureDetector detector = heartbeats_.detector(now_);
-    std::string unreached;
-    for (const NodeId node : suspects)
-        if (heartbeats_.may_hear(node) && detector.at_fault({&node, 1})) unreached += " " + std::to_string(node);
-    if (unreached.empty() || !detector.dispensable()) return false;
-    depart(wire::Departure::bad_links, "it does not reach node" + unreached + ", and comes back when its links are good");
-    return true;
+std::vector<NodeId> Node::outside(std::span<const NodeId> nodes) {
+    heartbeats_.on_ring_works(ring_works());
+    return heartbeats_.outside(nodes, now_);
+}
+
+// A node that nobody reaches is simply gone. Where others still reach it, the links are to blame, and the administrator
+// has to learn which.
+void Node::note_parting(std::span<const NodeId> considered) {
+    const detector::Choice& choice = heartbeats_.link_map().choice();
+    std::vector<NodeId> parted;
+    for (const auto& [node, peer] : heartbeats_.peers())
+        if (peer.considered() && !quorum::among(considered, node) && !peer.in_part && quorum::among(choice.heard, node))
+            parted.push_back(node);
+    if (parted.empty() || heartbeats_.closed()) return;
+    parting_ = choice;
+    if (choice.own == choice.best) return;
+    heartbeats_.depart_from(parted, wire::Departure::bad_links, now_);
+    departure_ = {wire::Departure::bad_links, "it comes back when its links are good"};
 }
 
 void Node::follow_totem() {
@@ -160,7 +169,10 @@ void Node::follow_totem() {
     if (std::exchange(followed_, totem_.changes()) == totem_.changes()) return;
     const std::vector<NodeId> live = totem_.live_members();
     stale_view_.on_change(live, totem_.state() != totem::State::operational, now_);
-    if (!without_leases()) set_members(live, totem_.considered());
+    if (without_leases()) return;
+    const std::vector<NodeId> considered = totem_.considered();
+    note_parting(considered);
+    set_members(live, considered);
 }
 
 void Node::set_members(std::span<const NodeId> members, std::span<const NodeId> considered) {
@@ -175,7 +187,8 @@ void Node::ask_witness() {
     std::vector<NodeId> reached = leases_.members();
     std::erase_if(reached, [&](NodeId node) {
         const auto peer = heartbeats_.peers().find(node);
-        return peer != heartbeats_.peers().end() && peer->second.heartbeats && !peer->second.link.usable();
+        return peer != heartbeats_.peers().end() && peer->second.heartbeats &&
+               (!peer->second.link.usable() || heartbeats_.link_map().is_outside(node, peer->second));
     });
     leases::WitnessClient::Ring ring = held_.ring_for_witness();
     ring.granted_until = leases_.wait(true).until;

@@ -29,7 +29,7 @@ public:
     virtual bool inherited() const { return false; }
     // The quorum worker answers these two. The state is returned only if it is news.
     virtual std::optional<wire::QuorumState> take_quorum_state() { return std::nullopt; }
-    virtual quorum::Threshold votes_needed() { return {}; }
+    virtual quorum::Need votes_needed() { return {}; }
     // The cpg worker answers this one.
     virtual wire::Fencers fencers() { return {}; }
 };

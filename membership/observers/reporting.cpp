@@ -109,6 +109,21 @@ void Reporting::tell_departures(Instant now) {
     });
 }
 
+void Reporting::on_parting(const detector::Choice& choice) {
+    if (parts_.on_parting(choice)) tell_of_parts();
+}
+
+void Reporting::tell_of_parts() {
+    const std::optional<detector::Choice>& told = parts_.told();
+    if (!told) return;
+    std::vector<NodeId> ends;
+    for (const auto& [low, high] : told->bad_links) ends.insert(ends.end(), {low, high});
+    const std::string text = describe(*told);
+    MOTET_LOG(warning, "%s", text.c_str());
+    tell_event(text, EventFields(EventKind::view).numbers("chosen", told->best).numbers("bad_links", ends));
+    pages_due_ = {};
+}
+
 void Reporting::tell_of_wait(Instant now) {
     const Instant doubted = node_.under_sbd() && node_.disk_doubted_since() != 0 ? node_.disk_doubted_at() : kNever;
     if (doubted <= now - kWriteLate && std::exchange(disk_told_, doubted) != doubted)
@@ -192,6 +207,8 @@ void Reporting::on_configuration(std::string failure) {
 void Reporting::publish(std::vector<std::string> late_workers, Instant now) {
     late_workers_ = std::move(late_workers);
     tell_of_wait(now);
+    if (parts_.look(node_.heartbeats().link_map().choice(), (settings_.token + settings_.consensus) / 2, now))
+        tell_of_parts();
     const std::span<const transport::LinkState> links = transport_.links();
     watched_lines_.look_at_links(links);
     evidence_.look(now);
@@ -206,7 +223,7 @@ void Reporting::write_pages(Instant now) {
     pages_at_ = now;
     pages_due_ = now + std::min(kPagesPerLink * static_cast<std::int64_t>(transport_.links().size()), kPagesEveryMax);
     status_text_ = status_json(settings_, node_, transport_, members_, witness_, unenforced_, late_workers_, not_in_force_,
-                               warnings_, now);
+                               warnings_, parts_, now);
     values_.begin();
     status_values_.write(values_, settings_, node_, transport_, now);
     late_.write(values_);

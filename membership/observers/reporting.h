@@ -7,6 +7,7 @@
 #include "libs/metrics/values.h"
 #include "membership/observers/evidence/recorder.h"
 #include "membership/observers/heard.h"
+#include "membership/observers/parts_watch.h"
 #include "membership/observers/status.h"
 #include "membership/observers/status_values.h"
 #include "membership/observers/wait_lines.h"
@@ -39,6 +40,7 @@ public:
     // `failure`: why the new configuration is not in force, or empty.
     void on_configuration(std::string failure);
     void log_events(const node::Node::Departed& departed, const std::vector<node::Event>& events, Instant now);
+    void on_parting(const detector::Choice& choice);
     // To be called several times a second.
     void publish(std::vector<std::string> late_workers, Instant now);
     void log_end() const;
@@ -48,6 +50,7 @@ private:
     void tell_departure(NodeId node, wire::Departure departure, const std::string& detail, Instant now);
     bool is_silent(NodeId node, Instant now) const;
     void tell_departures(Instant now);
+    void tell_of_parts();
     void tell_of_wait(Instant now);
     void write_pages(Instant now);
 
@@ -72,6 +75,7 @@ private:
     Heard heard_;
     evidence::Recorder evidence_;
     LongWaits long_waits_;
+    PartsWatch parts_;
     std::vector<NodeId> unexplained_;  // They have left the ring, and have not said why.
     Instant explain_until_;
     bool announced_ = false;     // A leave had come when they left.

@@ -154,7 +154,7 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
                         const transport::Transport& transport, const node::MemberLog& members,
                         const WitnessContact& witness, const std::vector<std::string>& unenforced,
                         const std::vector<std::string>& late_workers, std::string_view not_in_force,
-                        const EarlyWarnings& warnings, Instant now) {
+                        const EarlyWarnings& warnings, const PartsWatch& parts, Instant now) {
     Page page;
     page.node = settings.self().id;
     page.name = settings.self().name;
@@ -172,7 +172,13 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
     page.not_in_force = std::string(not_in_force);
     page.tries_links = true;
     for (const auto& [link, family] : settings.families) page.families.push_back({link, family});
-    page.bad_links_to = node.heartbeats().detector(now).bad();
+    page.bad_links_to = node.heartbeats().bad_links(now);
+    if (const std::optional<detector::Choice>& told = parts.told()) {
+        status::Membership::Parts& shown = page.parts.emplace();
+        for (const auto& [low, high] : told->bad_links) shown.bad_links.push_back({low, high});
+        shown.chosen = told->best;
+        shown.text = describe(*told);
+    }
     if (const node::Node::Wait wait = node.wait(now); wait.reason != node::Node::Wait::For::nothing)
         page.wait = {.for_ = name_of(wait.reason),
                      .at = wait.at,

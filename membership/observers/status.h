@@ -6,6 +6,7 @@
 #include "libs/config/totem_settings.h"
 #include "membership/node/member_log.h"
 #include "membership/observers/early_warnings.h"
+#include "membership/observers/parts_watch.h"
 #include "membership/transport/transport.h"
 #include "membership/witness/witness_contact.h"
 
@@ -15,6 +16,6 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
                         const transport::Transport& transport, const node::MemberLog& members,
                         const WitnessContact& witness, const std::vector<std::string>& unenforced,
                         const std::vector<std::string>& late_workers, std::string_view not_in_force,
-                        const EarlyWarnings& warnings, Instant now);
+                        const EarlyWarnings& warnings, const PartsWatch& parts, Instant now);
 
 }  // namespace motet

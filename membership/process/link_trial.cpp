@@ -25,7 +25,7 @@ void Process::derive_trial_key() {
 // The token passes between neighbours in the ring, so they reach each other whatever the pings say.
 std::set<NodeId> Process::unreached_members() const {
     const std::span<const NodeId> ring = node_->totem().members();
-    const std::vector<NodeId> bad = node_->heartbeats().detector(now_).bad();
+    const std::vector<NodeId> bad = node_->heartbeats().bad_links(now_);
     std::set<NodeId> unreached(bad.begin(), bad.end());
     for (const transport::LinkState& link : transport_->links())
         if (link.connected) unreached.erase(link.peer);

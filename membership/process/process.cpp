@@ -181,6 +181,7 @@ bool Process::round() {
     links_->wake();
     const std::vector<node::Event> events = node_->take_events();
     for (const node::Event& event : events) members_.note(event);
+    if (const std::optional<detector::Choice> parting = node_->take_parting()) reporting_->on_parting(*parting);
     reporting_->log_events(node_->take_departure(), events, now_);
     if (!events.empty()) tick_due_ = now_;
     outbox_.on_time(now_);

@@ -145,7 +145,7 @@ private:
     void process_join(NodeId from, bool leave, const NodeSet& proc, const NodeSet& failed);
     bool may_merge(NodeId node) const;
     void give_up_all();
-    std::vector<NodeId> suspects(NodeId accuser) const;
+    NodeSet given_up_after(NodeId from, bool leave, const NodeSet& all, const NodeSet& failed);
     void send_join();
     void send_leave(std::uint64_t ring_seq);
     bool plausible(std::uint64_t ring_seq) const;

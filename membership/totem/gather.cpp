@@ -121,11 +121,20 @@ void Core::give_up_all() {
     enter_gather();
 }
 
-std::vector<NodeId> Core::suspects(NodeId accuser) const {
-    std::vector<NodeId> nodes = considered();
-    std::erase(nodes, config_.self);
-    if (!contains(nodes, accuser)) nodes.push_back(accuser);
-    return nodes;
+// The failed set after a join that names `all` with this node's. Members take over whom another has given up. But a node in
+// another part speaks only for itself, and shows that the parts are forming their rings.
+NodeSet Core::given_up_after(NodeId from, bool leave, const NodeSet& all, const NodeSet& failed) {
+    NodeSet given_up = failed_;
+    const bool names_self = failed.contains(config_.self);
+    if (names_self || leave) given_up.add(from);
+    const bool news = !failed_.contains_all(failed);
+    const std::vector<NodeId> outside = news && !leave ? out_->outside({all.begin(), all.end()}) : std::vector<NodeId>();
+    if (names_self || !contains(memb_, from) || contains(outside, from)) {
+        for (const NodeId node : outside) given_up.add(node);
+    } else {
+        for (const NodeId node : failed) given_up.add(node);
+    }
+    return given_up;
 }
 
 std::vector<NodeId> Core::live_members() const {
@@ -240,18 +249,7 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
             ++counters_.dropped_malformed;  // more than kNodesMax nodes between us
             return;
         }
-        // Its sender may only be passing on what the other end of a bad link has decided.
-        const bool has_left_all = failed.size() + 1 >= proc.size();
-        if (failed.contains(config_.self) && !has_left_all && out_->steps_aside(suspects(from))) return give_up_all();
-        NodeSet given_up = failed_;
-        if (failed.contains(config_.self) || leave) given_up.add(from);
-        if (!failed.contains(config_.self)) {
-            // Nodes from different rings that disagree about a third one would wait for `consensus`, and give each other up.
-            const bool trusted = !has_left_all && out_->trusts_stranger(from);
-            for (const NodeId node : failed) {
-                if (contains(memb_, from) ? out_->believes(from, node) : trusted && !contains(memb_, node)) given_up.add(node);
-            }
-        }
+        const NodeSet given_up = given_up_after(from, leave, all, failed);
         // A failed list may have been ignored. Answering it with a new join although nothing changed would make two such
         // nodes answer each other for ever, each join doubled by every listener.
         const bool news = !proc_.same_as(all) || !failed_.same_as(given_up);
@@ -278,12 +276,11 @@ void Core::consensus_expired() {
         consensus_.add(config_.self);
         return restart(Timer::token, config_.token);
     }
-    std::vector<NodeId> late;
+    // Behind a dead link nobody agrees, and each end would give the other one up.
+    const std::vector<NodeId> outside = out_->outside(considered());
     for (const NodeId node : proc_) {
-        if (!consensus_.contains(node) && !failed_.contains(node)) late.push_back(node);
+        if (outside.empty() ? !consensus_.contains(node) : contains(outside, node)) failed_.add(node);
     }
-    if (out_->steps_aside(late)) return give_up_all();
-    for (const NodeId node : late) failed_.add(node);
     enter_gather();
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <span>
+#include <vector>
 
 #include "libs/base/bytes.h"
 #include "libs/base/ids.h"
@@ -69,12 +70,8 @@ public:
     virtual bool may_merge(NodeId) { return true; }
     // The synchronisation cannot begin until leases of nodes outside the ring have ended, and a merge with this node may help.
     virtual bool may_interrupt_sync(NodeId /*non_member*/) { return false; }
-    // Whether to take over that one member has given up another.
-    virtual bool believes(NodeId /*accuser*/, NodeId /*accused*/) { return true; }
-    // Whether to take over that a node outside the ring has given up other nodes outside it.
-    virtual bool trusts_stranger(NodeId) { return false; }
-    // These nodes have not agreed in time, or have given this one up. True: this node leaves all others instead of giving them up.
-    virtual bool steps_aside(std::span<const NodeId>) { return false; }
+    // Those of these nodes that do not belong in one ring with this one.
+    virtual std::vector<NodeId> outside(std::span<const NodeId>) { return {}; }
     // This node has missed a frame for too long, and leaves the others.
     virtual void leaves_for_missing_frames() {}
 };

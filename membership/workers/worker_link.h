@@ -49,7 +49,10 @@ public:
     void verdict(std::uint64_t number, std::string_view failure);
     // Of the quorum worker: what it says now, if that is news.
     std::optional<wire::QuorumState> take_quorum_state() override;
-    quorum::Threshold votes_needed() override { return quorum::Threshold::of(submit_.page()->votes_needed.load(std::memory_order_relaxed)); }
+    quorum::Need votes_needed() override {
+        const ring::SegmentPage& page = *submit_.page();
+        return quorum::Need::of(page.votes_needed.load(std::memory_order_relaxed), page.also_needed.load(std::memory_order_relaxed));
+    }
     wire::Fencers fencers() override { return wire::Fencers::of(submit_.page()->fencers.load(std::memory_order_relaxed)); }
     void tell_stored(std::uint64_t ring_seq) { delivery_.page()->unstored_from.store(ring_seq + 1, std::memory_order_relaxed); }
 

@@ -126,15 +126,11 @@ private:
     void ask(const detector::Parts& node) const {
         (void)node.leases.needs_new_ring(now_);
         MOTET_ASSERT(node.leases.wait(true).until <= now_ + kTimeout * 2);
-        const detector::FailureDetector failures = node.beats.detector(now_);
-        if (const std::vector<NodeId> suspects = failures.lossy(); !suspects.empty()) (void)failures.at_fault(suspects);
-        (void)failures.dead();
-        (void)failures.dispensable();
-        for (NodeId other = 1; other <= kNodes + 1; ++other) {
-            (void)failures.believes(other, other % kNodes + 1);
-            (void)node.beats.merge_policy().may_merge(other);
-            (void)node.beats.merge_policy().postpones(other);
-        }
+        const detector::Choice& choice = node.beats.link_map().choice();
+        MOTET_ASSERT(!choice.own.empty() && std::ranges::includes(choice.heard, choice.own));
+        (void)node.beats.has_to_part(now_);
+        (void)node.beats.needs_outsiders();
+        for (NodeId other = 1; other <= kNodes + 1; ++other) (void)node.beats.merge_policy().may_merge(other);
     }
 
     void deliver(NodeId to, ByteView frame) {

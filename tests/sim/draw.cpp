@@ -320,6 +320,7 @@ Plan draw_plan(std::uint64_t seed) {
     Prng chance(seed, 12), links(seed, 22), long_frames(seed, 23);
     const bool over_knet = seed < kRollbackSeeds && (seed >= kKnetSeeds || seed % 11 == 10);
     Plan plan = seed < kRollbackSeeds && long_frames.percent(4) ? draw_long_frames(seed)
+                : seed < kRollbackSeeds && long_frames.percent(10) ? draw_graph(seed)
                 : over_knet && links.percent(50)                ? draw_knet(seed)
                                                                 : draw_kind(seed);
     if (over_knet && plan.link.knet == 0) {

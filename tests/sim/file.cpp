@@ -48,6 +48,7 @@ config::Snapshot File::snapshot() const {
     if (two_node != 0) out.set("quorum.two_node", "1");
     if (wait_for_all != 0) out.set("quorum.wait_for_all", "1");
     if (tie_breaker != 0) out.set("quorum.auto_tie_breaker", "1");
+    if (tie_breaker == 2) out.set("quorum.auto_tie_breaker_node", "highest");
     if (last_man != 0) {
         out.set("quorum.last_man_standing", "1");
         out.set("quorum.last_man_standing_window", std::to_string(last_man));

@@ -113,6 +113,9 @@ struct Figures {
     std::uint64_t taken_over = 0, given_again = 0, owed_quorum = 0, new_keys = 0, moves = 0, refused_frames = 0, unanswered = 0;
     std::uint64_t packet_size = 0;              // of knet at the end of the plan, at the node with the smallest
     std::uint64_t renewed = 0, limited = 0, mistaken = 0;     // links of knet; its packets; those that it took for duplicates
+    // At the end of the plan: whether a quorum reaches each other; the quorate nodes, and how many of them have lacked quorum since
+    // the last step; how long after that step the last ring or quorum has changed.
+    std::uint64_t owed_ring = 0, quorate_in_the_end = 0, lost_on_the_way = 0, settled_after_ms = 0;
     // Microseconds of each node, summed: in all, and while that property was asked of it.
     struct Judged {
         std::uint64_t all = 0, order = 0, patience = 0, progress = 0, availability = 0, departure = 0;

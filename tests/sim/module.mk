@@ -9,14 +9,16 @@ tests_sim_sources = tests/sim/check_delivery.cpp tests/sim/check_order.cpp tests
 	tests/sim/world_processors.cpp tests/sim/links.cpp tests/sim/links.h tests/sim/arbiter.h tests/sim/disk.h tests/sim/draw_sites.cpp tests/sim/story.h \
 	tests/sim/processes.cpp tests/sim/processes.h tests/sim/plain_worker.h tests/sim/world_processes.cpp tests/sim/draw_processes.cpp supervisor/children/state.cpp \
 	tests/sim/addresses.cpp tests/sim/addresses.h tests/sim/draw_leases.cpp tests/sim/draw_reloads.cpp tests/sim/draw_rollbacks.cpp tests/sim/draw_witness.cpp tests/sim/witness.cpp tests/sim/witness.h \
-	tests/sim/draw_long_frames.cpp tests/sim/world_departures.cpp tests/sim/draw_knet.cpp tests/sim/knet.cpp tests/sim/knet.h tests/sim/libknet.cpp tests/sim/libknet.h tests/sim/libknet_paths.cpp tests/sim/world_knet.cpp
+	tests/sim/graphs.cpp tests/sim/graphs.h tests/sim/world_parts.cpp tests/sim/draw_long_frames.cpp tests/sim/world_departures.cpp tests/sim/draw_knet.cpp tests/sim/knet.cpp tests/sim/knet.h tests/sim/libknet.cpp tests/sim/libknet.h tests/sim/libknet_paths.cpp tests/sim/world_knet.cpp
 tests_sim_libs = membership/transport/knet/core/libknetcore.la $(udps_objects) membership/transport/common/libcommon.la libs/net/libnet.la membership/trial/libtrial.la witness/libcore.la membership/node/libnode.la membership/sync/libsync.la membership/totem/libtotem.la workers/cpg/libcore.la workers/quorum/libquorum_worker.la workers/quorum/libcore.la workers/confdb/libcfg_core.la \
 	$(WORKER_LIBS)
 
 check_LTLIBRARIES += tests/sim/libsim.la
 tests_sim_libsim_la_SOURCES = $(tests_sim_sources)
 
-check_PROGRAMS += tests/sim/sim tests/sim/sim_mutants
+check_PROGRAMS += tests/sim/sim tests/sim/sim_count tests/sim/sim_mutants
+tests_sim_sim_count_SOURCES = tests/sim/main/sim_count.cpp
+tests_sim_sim_count_LDADD = tests/sim/libsim.la $(tests_sim_libs)
 tests_sim_sim_SOURCES = tests/sim/main/sim.cpp
 tests_sim_sim_LDADD = tests/sim/libsim.la $(tests_sim_libs)
 tests_sim_sim_mutants_SOURCES = tests/sim/main/sim_mutants.cpp
@@ -37,6 +39,6 @@ TESTS += tests/sim/fabric/fabric
 endif
 
 TESTS += tests/sim/scenarios.sh tests/sim/seeds.sh
-cluster_tests += tests/sim/sim_mutants tests/sim/large.sh tests/sim/more_seeds.sh
-dist_check_SCRIPTS += tests/sim/scenarios.sh tests/sim/large.sh tests/sim/seeds.sh tests/sim/more_seeds.sh tests/sim/fresh_seeds.sh
+cluster_tests += tests/sim/count.sh tests/sim/sim_mutants tests/sim/large.sh tests/sim/more_seeds.sh
+dist_check_SCRIPTS += tests/sim/count.sh tests/sim/scenarios.sh tests/sim/large.sh tests/sim/seeds.sh tests/sim/more_seeds.sh tests/sim/fresh_seeds.sh
 EXTRA_DIST += tests/sim/scenarios tests/sim/large tests/sim/README.md tests/sim/fabric/README.md

@@ -63,7 +63,7 @@ constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::cli
                                  {"window", &Plan::window}, {"max-messages", &Plan::max_messages}, {"miss-count", &Plan::miss_count},
                                  {"fail-recv", &Plan::fail_recv}, {"socket-frames", &Plan::socket_frames}, {"worker-delay", &Plan::worker_delay_us},
                                  {"stay-alone", &Plan::stay_alone_ms}, {"processors", &Plan::processors}, {"frame-cost", &Plan::frame_cost_us},
-                                 {"settles", &Plan::settles}, {"two-node", &Plan::two_node}, {"wait-for-all", &Plan::wait_for_all}, {"last-man", &Plan::last_man},
+                                 {"settles", &Plan::settles}, {"halves", &Plan::halves}, {"two-node", &Plan::two_node}, {"wait-for-all", &Plan::wait_for_all}, {"last-man", &Plan::last_man},
                                  {"device", &Plan::device}, {"first-seq", &Plan::first_seq}, {"disk", &Plan::disk_ms},
                                  {"witness", &Plan::witness_us}, {"prefer", &Plan::prefer}, {"boots", &Plan::boots}, {"cold", &Plan::cold},
                                  {"supervised", &Plan::supervised}, {"fencers", &Plan::fencers}, {"quick-rest", &Plan::quick_rest},

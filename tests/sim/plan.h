@@ -118,7 +118,7 @@ struct Plan {
     std::uint32_t clients_per_node = 2;      // slots 1..n
     std::uint32_t token_ms = 300, coefficient_ms = 0;
     std::uint32_t heavy = 0;                 // the node that has two votes
-    std::uint32_t tie_breaker = 0, by_list = 0;   // 1: auto_tie_breaker; the provider `majority`
+    std::uint32_t tie_breaker = 0, by_list = 0;   // 1: auto_tie_breaker, 2: with the highest node; the provider `majority`
     std::uint32_t two_node = 0, wait_for_all = 0, last_man = 0, device = 0;   // as in File
     std::uint32_t witness_us = 0, prefer = 0;   // the longest way to the witness, 0: there is none; the preferred node
     std::uint32_t first_seq = 0;             // of the messages and tokens of each ring
@@ -136,6 +136,7 @@ struct Plan {
     std::uint32_t frame_cost_us = 14;        // of a processor, to send one frame to one node, and as much to receive it
     std::uint32_t supervised = 0;            // 1: a supervisor starts the processes, and clients join group 1 whenever they can
     std::uint32_t fencers = 0;               // that run on supervised nodes: wire::Fencers::word()
+    std::uint32_t halves = 0;                // 1: Progress is also owed to a half with the tie breaker or the witness
     std::uint32_t settles = 0;               // 1: Settling is promised
     std::uint32_t stay_alone_ms = 0;         // after membership has hung; 0: token + consensus, which a healed cluster has time for
     std::vector<File> files;                 // numbered from 1; file 0, which all have at first, follows from the settings above
@@ -184,6 +185,7 @@ inline constexpr std::uint64_t kRollbackSeeds = 200'000'000'000;
 Plan draw_knet(std::uint64_t seed);            // for half of the seeds over knet; the others are drawn as all the rest
 inline constexpr std::uint64_t kKnetSeeds = 100'000'000'000;   // these go over knet up to kRollbackSeeds, and so does every eleventh below
 Plan draw_long_frames(std::uint64_t seed);     // in place of one in 25 below kRollbackSeeds
+Plan draw_graph(std::uint64_t seed);           // in place of one in ten of the others
 Plan draw_lasting_fault(std::uint64_t seed);   // for every third of the others
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);

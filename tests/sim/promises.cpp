@@ -1,26 +1,12 @@
 #include "tests/sim/promises.h"
 
 #include <algorithm>
-#include <set>
 
 namespace motet::sim {
 namespace {
 
 bool among(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::find(nodes, node) != nodes.end(); }
 long long ms(Instant at) { return static_cast<long long>(at.ns / 1'000'000); }
-
-// None of three nodes that are cut off from each other can tell that from a fault of its own. A link of knet that
-// loses half of its packets is often down altogether.
-bool has_dead_triangle(const Plan& plan) {
-    std::set<std::pair<NodeId, NodeId>> dead;
-    for (const Step& step : plan.steps)
-        if (step.act == Act::loss && step.a >= (plan.link.knet != 0 ? 500'000 : 1'000'000))
-            dead.insert(std::minmax(step.node, step.other));
-    for (const auto& [one, two] : dead)
-        for (NodeId three = two + 1; three <= plan.nodes; ++three)
-            if (dead.contains({one, three}) && dead.contains({two, three})) return true;
-    return false;
-}
 
 }  // namespace
 
@@ -32,7 +18,9 @@ bool Promises::kept(NodeId node, Instant now) const {
 void Promises::notified(NodeId node, Notice notice, Instant now) {
     if (kept(node, now) && !notice.quorate)
         history_.violate("Patience", "node %u reads 'not quorate' at %lld ms", node, ms(now));
-    if (among(steady_, node)) history_.violate("Progress", "node %u reads of a change at %lld ms", node, ms(now));
+    if (!notice.quorate) ring_fails(node, now);
+    if (among(steady_, node) || (among(lasting_, node) && !notice.quorate))
+        history_.violate("Progress", "node %u reads of a change at %lld ms", node, ms(now));
     if (among(available_, node) && !notice.quorate)
         history_.violate("Availability", "node %u loses quorum at %lld ms", node, ms(now));
     for (NodeId id = 1; id < nodes_.size() && notice.quorate; ++id)
@@ -47,6 +35,7 @@ void Promises::notified(NodeId node, Notice notice, Instant now) {
 
 void Promises::available(std::vector<NodeId> nodes, Instant now) {
     available_ = std::move(nodes);
+    lasting_.clear();
     for (const NodeId node : available_)
         if (!nodes_[node].notice.quorate)
             history_.violate("Availability", "node %u is not quorate at %lld ms, 2 T after the last fault", node, ms(now));
@@ -99,7 +88,6 @@ void Promises::judge_parts(Instant now) {
 }
 
 void Promises::ring_entered(NodeId node, const std::vector<NodeId>& members, Instant now) {
-    if (plan_.votes_of(members) * 2 > plan_.votes_in_all()) nodes_[node].left_by_choice = {};  // it is back
     nodes_[node].entered_all = members.size() == plan_.nodes;
     if (!kept(node, now)) return;
     for (const NodeId other : plan_.keep)
@@ -108,7 +96,7 @@ void Promises::ring_entered(NodeId node, const std::vector<NodeId>& members, Ins
 }
 
 // A ring of all may work for a while over bad links. The time of Progress counts from its end, once.
-void Promises::ring_left(NodeId node, Instant now) {
+void Promises::ring_fails(NodeId node, Instant now) {
     if (!suffered_ && plan_.witness_us == 0 && nodes_[node].entered_all && steady_from_ != Instant{} &&
         now > steady_from_ - plan_.timeout() * 2) {
         suffered_ = true;
@@ -116,24 +104,12 @@ void Promises::ring_left(NodeId node, Instant now) {
         steady_.clear();
         steady_from_ = now + plan_.timeout() * 2;
     }
-    if (among(steady_, node)) history_.violate("Progress", "node %u leaves the quorate ring at %lld ms", node, ms(now));
 }
 
-void Promises::stepped_aside(NodeId node, Instant now) {
-    if (has_dead_triangle(plan_)) return;
-    const RingId ring = nodes_[node].left_by_choice = nodes_[node].notice.ring;
-    if (!plan_.files.empty() || plan_.two_node + plan_.last_man + plan_.device + plan_.tie_breaker != 0 || ring == RingId{})
-        return;
-    std::vector<NodeId> gone;
-    for (NodeId id = 1; id < nodes_.size(); ++id)
-        if (nodes_[id].left_by_choice == ring) gone.push_back(id);
-    // Nothing is lost if there would be no quorum even with only one of them gone.
-    std::vector<NodeId> absent{node};
-    for (NodeId id = 1; id < nodes_.size(); ++id)
-        if (!among(gone, id) && nodes_[id].notice.ring != ring) absent.push_back(id);
-    if (plan_.votes_of(gone) * 2 >= plan_.votes_in_all() && plan_.votes_of(absent) * 2 < plan_.votes_in_all())
-        history_.violate("Availability", "%zu nodes step aside from ring %s at %lld ms, and the rest is no quorum",
-                         gone.size(), text(ring).c_str(), ms(now));
+void Promises::ring_left(NodeId node, Instant now) {
+    ring_fails(node, now);
+    if (among(steady_, node) || among(lasting_, node))
+        history_.violate("Progress", "node %u leaves the quorate ring at %lld ms", node, ms(now));
 }
 
 void Promises::delivered(NodeId node, RingId ring, const std::vector<NodeId>& members) {
@@ -179,7 +155,7 @@ void Promises::count_time(Instant now) {
         judged.all += us;
         if (asks_for_order(now) && !nodes_[id].still) judged.order += us;
         if (kept(id, now)) judged.patience += us;
-        if (among(steady_, id)) judged.progress += us;
+        if (among(steady_, id) || among(lasting_, id)) judged.progress += us;
         if (among(available_, id)) judged.availability += us;
     }
     counted_until_ = now;

@@ -2,10 +2,10 @@
 //
 //   Order         holds in every run; where files differ, from the moment that a plan names with `met`.
 //   Patience      holds for the nodes that a plan names with `keep`.
-//   Progress      holds from the moment that a plan names with `steady`.
-//   Availability  holds in every run, for the nodes that the world names whenever nothing has happened for 2 T.
-//   Departure     holds in every run; world_departures.cpp judges it.
-//   Cost          holds for the failures that a plan names with `costs`.
+//   Progress      holds for dead links in every run (world_parts.cpp), and for lossy ones from the moment that a plan names
+//   with `steady`. Availability  holds in every run, for the nodes that the world names whenever nothing has happened for 2
+//   T. Departure     holds in every run; world_departures.cpp judges it. Cost          holds for the failures that a plan
+//   names with `costs`.
 #pragma once
 #include <vector>
 
@@ -33,12 +33,13 @@ public:
     RingId ring_read(NodeId node) const { return nodes_[node].notice.ring; }
     // These nodes have to be quorate, until the next call.
     void available(std::vector<NodeId> nodes, Instant now);
+    // And the ring of these has to stay as it is, until then.
+    void has_to_last(std::vector<NodeId> nodes) { lasting_ = std::move(nodes); }
     // Its quorum worker stands still, or has had its first turn since.
     void stands_still(NodeId node, bool still) { nodes_[node].still = still; }
     // Totem has entered a ring, or has left it to form another one.
     void ring_entered(NodeId node, const std::vector<NodeId>& members, Instant now);
     void ring_left(NodeId node, Instant now);
-    void stepped_aside(NodeId node, Instant now);
     // The node has synchronised a ring, so that messages flow again.
     void synchronised(NodeId node, Instant now) { nodes_[node].synchronised = now; }
     // A client gets a message of this ring.
@@ -55,14 +56,14 @@ private:
         bool entered_all = false;  // its last ring had all nodes
         bool was_in = false;       // a quorate ring, since the last time that no node read of one
         Instant synchronised;      // last
-        RingId left_by_choice;
-        RingId excluded_by;  // the last quorate ring without this node
+        RingId excluded_by;        // the last quorate ring without this node
     };
 
     void judge_order(Instant now);
     void judge_overlap(Instant now);
     void judge_parts(Instant now);
     void judge_costs(Instant now);
+    void ring_fails(NodeId node, Instant now);
     void find_steady_ring();
     bool asks_for_order(Instant now) const;
     void count_time(Instant now);
@@ -72,7 +73,7 @@ private:
     History& history_;
     std::vector<Node> nodes_;     // by id
     std::vector<NodeId> steady_;  // the members of the ring that has to last
-    std::vector<NodeId> available_;
+    std::vector<NodeId> available_, lasting_;
     Instant counted_until_;
     std::size_t costs_judged_ = 0;
     bool disordered_ = false;  // said once

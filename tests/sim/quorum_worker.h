@@ -47,7 +47,7 @@ private:
     std::uint64_t cursor() const override { return cursor_; }
     bool has_read_all() const override { return inputs_.empty(); }
     std::optional<wire::QuorumState> take_quorum_state() override;
-    quorum::Threshold votes_needed() override { return core_.votes_needed(); }
+    quorum::Need votes_needed() override { return core_.votes_needed(); }
     void sync_started() override {}
     void lease_table(const wire::LeaseTable& table) override;
     void init(std::uint32_t service, sync::Round round, RingId ring, std::span<const NodeId> members,

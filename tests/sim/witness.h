@@ -26,6 +26,7 @@ public:
     void on_request(NodeId from, ByteView datagram);
     void on_answer(NodeId to, node::Node& node, ByteView datagram);
     void take_step(const Step& step);
+    bool reaches(NodeId id) const { return callers_[id].loss == std::array<std::uint64_t, 2>{}; }
 
 private:
     static constexpr std::size_t kAddresses = 3;

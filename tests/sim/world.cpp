@@ -49,6 +49,7 @@ void World::run() {
     run_until(Instant{} + microseconds(plan_.end_us));
     for (const auto& n : nodes_)
         if (std::uint64_t& least = history_.figures.packet_size; n->knet_ && (least == 0 || n->knet_->ip_packet_size() < least)) least = n->knet_->ip_packet_size();
+    note_outcome();
     finish();
     history_.figures.frames = network_.frames();
     history_.figures.fail_to_receive = gave_up();
@@ -146,7 +147,11 @@ void World::dispatch(Event event) {
         promises_.stands_still(n.id_, false);
         judge_deadline(n, "quorum worker", n.quorum_->core_deadline());
         judge_watchdog(n);
-        if (n.quorum_->quorate() != was_quorate) trace("node %u: %s", n.id_, was_quorate ? "not quorate" : "quorate");
+        if (n.quorum_->quorate() != was_quorate) {
+            trace("node %u: %s", n.id_, was_quorate ? "not quorate" : "quorate");
+            n.lost_quorum_ |= was_quorate;
+            changed_at_ = queue_.now();
+        }
         settle(n);
         return;
     }

@@ -131,6 +131,7 @@ private:
     std::ptrdiff_t gone_ = 0;
     Duration stale_for_;
     std::map<std::string_view, unsigned> sleepless_;    // rounds in a row after which a deadline of that part had passed
+    bool lost_quorum_ = false;  // since the last step
     bool restarts_ = false;     // it was started while it stopped
     std::uint32_t worker_delay_us_ = 0, starved_us_ = 0;
     Prng keys_delay_;
@@ -195,6 +196,13 @@ private:
     bool is_owed_quorum(const std::vector<NodeId>& nodes);
     void judge_availability();
     void judge_settling(const SimNode& n, const std::vector<NodeId>& island);
+
+    // world_parts.cpp
+    void note_quorate_members(const Step& step);
+    bool is_quorum_of_all(const std::vector<NodeId>& some, const std::vector<NodeId>& running);
+    std::vector<NodeId> sound_nodes(Instant due);
+    void judge_progress(Instant due);
+    void note_outcome();
 
     // world_departures.cpp
     static bool takes_part(const SimNode& n);
@@ -281,6 +289,8 @@ private:
     std::uint32_t conns_ = 0, pids_ = 0, key_ = 1;
     Instant reloaded_at_{};
     std::vector<File> ever_in_force_;
+    std::vector<NodeId> quorate_before_;
+    Instant last_step_at_{}, changed_at_{};
     Instant surveyed_at_{}, calm_from_{}, availability_due_ = kNever;
     bool over_ = false;      // the run is broken off
     bool ended_ = false;     // no more steps

@@ -17,6 +17,7 @@ void World::judge_flow() {
 void World::finish() {
     if (over_) return;
     ended_ = true;
+    quorate_before_.clear();
     promises_.healed(Instant{} + microseconds(plan_.end_us));
     waiting_steps_.clear();
     network_.heal();

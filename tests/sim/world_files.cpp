@@ -137,6 +137,7 @@ void World::judge_availability() {
     }
     history_.figures.owed_quorum += owed.size();
     promises_.available(owed, due);
+    judge_progress(due);
 }
 
 }  // namespace motet::sim

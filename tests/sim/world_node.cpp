@@ -234,12 +234,6 @@ void World::settle(SimNode& n) {
         if (reason == wire::Departure::bad_links || reason == wire::Departure::stalled || reason == wire::Departure::late_worker) ++history_.figures.stepped_aside;
         if (reason == wire::Departure::stalled || reason == wire::Departure::late_worker) judge_loss_of_node(n);
         if (reason == wire::Departure::rolled_back && std::exchange(n.rollbacks_, 0) == 0) history_.violate("Patience", "node %u takes itself for rolled back", n.id_);
-        // Nobody can use the vote of a node that is cut off.
-        const auto is_cut_off = [&](const auto& other) { return other->id_ == n.id_ || network_.is_dead(n.id_, other->id_); };
-        // Nor is one there to vote whose new membership process has yet to open its links.
-        const auto lacks_links = [&](const auto& other) { return plan_.link.knet != 0 && other->alive() && !other->knet_; };
-        if (reason == wire::Departure::bad_links && !std::ranges::all_of(nodes_, is_cut_off) && std::ranges::none_of(nodes_, lacks_links))
-            promises_.stepped_aside(n.id_, queue_.now());
         trace("node %u leaves the ring: %s", n.id_, wire::reason_of(reason));
     }
     if (n.keys_->has_work() && !n.keys_scheduled_ && !n.paused_) {
@@ -252,6 +246,7 @@ void World::settle(SimNode& n) {
         history_.violate("Invariant", "node %u: %s: %s", n.id_, broken, n.node_->totem().describe().c_str());
     if (const auto state = n.node_->totem().state(); state != n.last_state_) {
         n.last_state_ = state;
+        changed_at_ = queue_.now();
         if (state == totem::State::gather) promises_.ring_left(n.id_, queue_.now());
         trace("node %u: %s", n.id_, totem::name(state));
     }
@@ -542,6 +537,7 @@ void World::take_step(const Step& step) {
     if (about_client && (step.client < 1 || step.client > plan_.clients_per_node)) return;
     trace("step: %s", to_text(step).c_str());
     if (!about_client) survey();
+    if (!about_client) note_quorate_members(step);
     const bool lasts = step.act == Act::pause || step.act == Act::hang || step.act == Act::roll_back || step.act == Act::replace_membership;
     const Duration length = lasts ? microseconds(static_cast<std::int64_t>(step.a)) : Duration{};
     const bool may_stall = step.act != Act::pause && step.act != Act::roll_back && length > plan_.token();

@@ -15,7 +15,7 @@ public:
     void on_leases(const wire::LeaseTable& table) override;
     Instant expires() const override { return core_.expires(); }
     wire::QuorumState quorum_state() const override { return core_.state(); }
-    Threshold votes_needed() const override { return core_.votes_needed(); }
+    Need votes_needed() const override { return core_.votes_needed(); }
     void on_init(const feed::Init& init) override;
     void on_process(feed::Step step) override { core_.on_process(step.service, step.round, *this); }
     void on_activate(feed::Step step) override { core_.on_activate(step.service, step.round, *this); }

@@ -4,7 +4,7 @@
 
 Order: when a client reads "quorate" for a ring without a node, that node's clients can already read "not quorate".
 Patience: a short outage costs no member, and the side that keeps quorum never says otherwise.
-Progress: when all bad links touch one node, the others have a quorate ring within twice token + consensus, and it stays.
+Progress: whichever links are dead, a quorum that reaches each other has a ring within twice token + consensus, and it stays.
 Availability: nodes that reach each other and are a quorum are quorate.
 
 Without arguments each case runs over one transport; with MOTET_LONG=1 over both.
@@ -107,6 +107,11 @@ class Trial:
     def firewall(self, node: int, rules: str) -> None:
         self.cluster.must(node, "nft", table(rules))
 
+    def cut(self, *links: tuple[int, int]) -> None:
+        for node in sorted({end for link in links for end in link}):
+            others = ", ".join(f"10.77.0.{sum(link) - node}" for link in links if node in link)
+            self.firewall(node, f"ip saddr {{ {others} }} drop")
+
     def heal(self, *which: int) -> None:
         for node in which:
             self.cluster.must(node, "nft", "delete table ip test")
@@ -197,6 +202,45 @@ def votes(t: Trial) -> None:
         t.firewall(1, "ip saddr 10.77.0.3 drop")
         t.firewall(3, "ip saddr 10.77.0.1 drop")
         t.progress(others, victim)
+
+
+def dead_links(t: Trial) -> None:
+    """Five links die, and only the last three nodes are a quorum that reaches each other. Every node can say so."""
+    with t.ring(5) as (first, second, *others):
+        t.cut((1, 4), (1, 5), (2, 3), (2, 4), (2, 5))
+        t.progress(others, first)
+        wait_not_quorate(second)
+        found = "dead or lossy links between nodes: 1-4, 1-5, 2-3, 2-4, 2-5; the part that was chosen: 3 4 5"
+        for number in (2, 4):
+            node = t.cluster.node(number)
+            for command in ("links", "why"):
+                said = " ".join(node.ctl(command).stdout.split())
+                t.steady(f"{command} on node {number} names the links and the part", found in said, said)
+            t.steady(f"and so does the log of node {number}", found in t.cluster.log(number), t.cluster.log(number)[-1500:])
+        t.heal(1, 2, 3, 4, 5)
+        wait_together(t.all)
+        wait_for("links without a part", lambda: t.cluster.node(4).report("links")["parts"] is None, 30)
+        t.patience(others)
+
+
+def tie_after_blackout(t: Trial) -> None:
+    """One of four nodes is off, and the network comes back without the link 1-2. Nodes 1 and 3 win the tie."""
+    with t.ring(4, quorum="auto_tie_breaker: 1") as everybody:
+        t.cluster.node(4).stop()
+        everybody.pop()
+        wait_together(everybody)
+        for witness in everybody:
+            t.cluster.node(witness.node).cable(plugged=False)
+        t.cut((1, 2))
+        wait_for("three lone nodes", lambda: all((word := w.last()) and word.members == (w.node,) for w in everybody), 40)
+        t.checks.watch()
+        for witness in everybody:
+            t.cluster.node(witness.node).cable(plugged=True)
+        complete = time.monotonic()
+        t.struck = wait_together([everybody[0], everybody[2]])
+        t.in_time("they have a quorate ring within twice the time-out", t.struck - complete <= 2 * t.timeout, t.struck - complete)
+        time.sleep(2 * t.timeout)
+        t.patience([everybody[0], everybody[2]])
 
 
 def after_blackout(t: Trial) -> None:
@@ -420,6 +464,8 @@ CASES: dict[str, tuple[Callable[[Trial], None], str]] = {
     "lone-message": (lone_message, "udps"),
     "lossy": (lossy, "udps"),
     "after-blackout": (after_blackout, "udps"),
+    "dead-links": (dead_links, "knet"),
+    "tie-after-blackout": (tie_after_blackout, "udps"),
     "outage": (outage, "knet"),
     "reject": (reject, "knet"),
     "harmless-reject": (harmless_reject, "knet"),

@@ -327,13 +327,15 @@ void vouching(wire::Heartbeat& beat) { beat.may_be_quorate.clear(); }
 // Every node says that its links are good.
 struct HideBadLinks : Mutator {
     explicit HideBadLinks(std::uint64_t) {}
-    void heartbeat(wire::Heartbeat& beat) override { beat.reachable = {{1, 2, 3, 4, 5, 6, 7, 8, 9}}; }
+    void heartbeat(wire::Heartbeat& beat) override {
+        for (wire::LinkReport& report : beat.links.value().reports) report.content.good = {1, 2, 3, 4, 5, 6, 7, 8, 9};
+    }
 };
 
 // No ring admits a node.
 struct AdmitNobody : Mutator {
     explicit AdmitNobody(std::uint64_t) {}
-    void heartbeat(wire::Heartbeat& beat) override { beat.admits = false; }
+    void heartbeat(wire::Heartbeat& beat) override { beat.links.value().part = 0; }
 };
 // A node that hears a quorate ring outside does not learn its file.
 struct HideRingOutside : Mutator {

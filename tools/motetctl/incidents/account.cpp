@@ -61,6 +61,7 @@ void look_back(Account& account) {
         if (saw == "network")
             account.trouble = troubled_in(event).empty() && !event.contains("unwatched") ? nullptr : &event;
         if (recent && saw == "pause") account.trouble = &event;
+        if (recent && event.contains("chosen")) account.parts = &event;
         if (text_of(event, "kind") == "quorum") {
             const bool lapsed = text_of(event, "reason_name") == "leases-ended" && account.network == nullptr;
             lapsed_ms = lapsed && account.paused_ms == 0 ? ms_of(event) : -1;

@@ -24,6 +24,7 @@ struct Account {
     Nodes parted = {};              // these left with the others, though they answered, and are in the next ring
     Nodes stopped = {};             // these have said so in a heartbeat
     const Json* network = nullptr;  // what it saw of the others then
+    const Json* parts = nullptr;    // the links by which it has chosen a part then
     const Json* trouble = nullptr;  // its last pause, or the last trouble of the network that has not ended
     std::map<std::int64_t, const Json*> aside = {};  // the reasons of the nodes that stepped aside
     Nodes outdated = {};                             // these had an older config_version

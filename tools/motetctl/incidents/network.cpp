@@ -182,6 +182,10 @@ private:
             if (account.network != nullptr || !account.left.empty())
                 seen[{kept, text_of(account.network != nullptr ? *account.network : account.event(), "text")}].insert(node);
         }
+        std::map<std::string, Nodes> choices;
+        for (const auto& [node, account] : ring_.accounts)
+            if (account.parts != nullptr) choices[text_of(*account.parts, "text")].insert(node);
+        for (const auto& [text, nodes] : choices) say(nodes, "found " + text);
         for (const auto& [what, nodes] : seen) say(nodes, "recorded: " + what.second);
     }
 

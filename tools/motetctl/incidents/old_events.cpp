@@ -87,7 +87,7 @@ void take_line(Json& event, std::string_view text) {
 
 void add_fields(Json& event) {
     if (event.contains("stepped_aside") && !event.contains("reason_name")) take_reason(event);
-    for (const char* field : {"ring", "left", "stepped_aside", "waits_for", "quorate", "node", "exit_code"})
+    for (const char* field : {"ring", "left", "stepped_aside", "chosen", "waits_for", "quorate", "node", "exit_code"})
         if (event.contains(field)) return;
     const std::string kind = text_of(event, "kind"), text = text_of(event, "text");
     if (kind == "view") take_view(event, text);

@@ -16,7 +16,8 @@ enum class Weight : std::uint8_t { outline, fault, view, quorum, other, none };
 Weight weight_of(const Json& event, bool of_lost_node) {
     const std::string kind = text_of(event, "kind"), saw = text_of(event, "saw");
     const bool ends = (kind == "exit" && text_of(event, "level") != "info") || kind == "hung" || kind == "stop";
-    if (ends || saw == "pause" || saw == "settings" || event.contains("stepped_aside") || event.contains("ended"))
+    if (ends || saw == "pause" || saw == "settings" || event.contains("stepped_aside") || event.contains("chosen") ||
+        event.contains("ended"))
         return Weight::fault;
     if (saw == "network") return of_lost_node ? Weight::fault : Weight::other;
     if (event.contains("left")) return of_lost_node ? Weight::view : Weight::outline;

@@ -197,12 +197,13 @@ Printed print_links(const Answer& answer, bool json) {
     if (json)
         return as_json({{"node", membership.value("node", Json())}, {"transport", membership.value("transport", Json())},
                         {"encrypted", membership.value("encrypted", Json())}, {"links", links}, {"rejected", membership.value("rejected", Json::object())},
-                        {"knet", membership.value("knet", Json::object())}, {"age_ms", membership["age_ms"]}, {"responding", membership["responding"]}});
+                        {"knet", membership.value("knet", Json::object())}, {"parts", membership.value("parts", Json())}, {"age_ms", membership["age_ms"]}, {"responding", membership["responding"]}});
     std::string out = silence("membership", membership);
     if (list_of(membership, "members").size() == 1) return {out + "no links: this node is the only one\n", true};
+    const std::string parts = membership.contains("parts") ? hanging("", text_of(membership["parts"], "text")) : "";
     if (links.empty())
         return {out + formatted("transport {} does not watch links; udps, knet and rdma do\n",
-                                text_of(membership, "transport", "unknown")),
+                                text_of(membership, "transport", "unknown")) + parts,
                 true};
     out += link_lines(links, text_of(membership, "transport").starts_with("rdma"));
     std::string refused;
@@ -210,7 +211,7 @@ Printed print_links(const Answer& answer, bool json) {
     for (const auto& [reason, count] : rejected.items())
         if (count.is_number_integer() && count.get<std::int64_t>() > 0) refused += (refused.empty() ? "" : ", ") + printable(reason) + " " + count.dump();
     if (!refused.empty()) out += hanging("packets refused: ", refused);
-    return {out, true};
+    return {out + parts, true};
 }
 
 Printed print_groups(const Answer& answer, bool json) {

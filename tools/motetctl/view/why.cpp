@@ -158,6 +158,13 @@ std::string explain_incidents(const std::vector<History>& all, const Names& name
            hanging("", span + (found.empty() ? ": no member went missing." : ": no other incident.")) + "\n";
 }
 
+// Bad links can keep a node out that has never been in the ring, and then there is no incident.
+std::string explain_parts(const History& here, std::int64_t since) {
+    const auto last = std::ranges::find_last_if(here.events, [](const Json& event) { return event.contains("chosen"); });
+    if (last.empty() || ms_of(last.front()) < since) return {};
+    return formatted("At {} this node found {}.\n", when(ms_of(last.front())), text_of(last.front(), "text"));
+}
+
 std::string explain_client(const std::vector<History>& all) {
     const Json* client = last_of(all.front().events, "client");
     if (client == nullptr) return "Clients: no disconnected client has been recorded here.\n";
@@ -170,8 +177,9 @@ std::string explain_client(const std::vector<History>& all) {
 std::string explain(const std::vector<History>& histories, const Names& names, const Present& present) {
     if (histories.empty()) return {};
     return explain_incidents(histories, names, present) +
-           wrapped_lines(explain_ring(histories.front(), names) + explain_quorum(histories, present) +
-                         explain_client(histories)) +
+           wrapped_lines(explain_ring(histories.front(), names) +
+                         explain_parts(histories.front(), since_of(histories, present)) +
+                         explain_quorum(histories, present) + explain_client(histories)) +
            explain_own_gaps(histories.front(), since_of(histories, present));
 }
 

@@ -47,7 +47,7 @@ void Reload::begin_trial(Output& out) {
     begin_stage();
     // This is no objection in the vote, since only all votes tell whether the administrator has allowed it.
     if (!q.own.parting.empty()) return on_verdict(q.ticket, q.own.parting, out);
-    if (q.own.changes_dlm && q.agreement->saying(kReloadsRrpMode) != q.agreement->members())
+    if (q.own.changes_dlm && q.agreement->saying(wire::cfg::kReloadsRrpMode) != q.agreement->members())
         return on_verdict(q.ticket, kRrpModeWaits, out);
     out.say(Say::notice, "reload: the files agree; the links are tried");
     try_links(q.ticket, (q.number + q.asker) | std::uint64_t{1} << 63, q.own.links, out);

@@ -10,10 +10,6 @@
 
 namespace motet::cfg {
 
-// Beside wire::cfg::kTriesLinks in a vote: the node puts totem.rrp_mode into force at a reload. One of 0.8 waits for a
-// restart, as Corosync does.
-inline constexpr std::uint8_t kReloadsRrpMode = 8;
-
 // What the daemon found in the file.
 struct Prepared {
     bool good = false;

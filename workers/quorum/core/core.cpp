@@ -42,14 +42,6 @@ bool Core::is_valid() const {
            is_plausible(held_until_);
 }
 
-Threshold Core::votes_needed() const {
-    if (!rule().has_votes() || !votes_.quorate()) return {};
-    Threshold needed = votes_.threshold();
-    needed.votes -= std::min(needed.votes - 1, votes_.local().device_votes(votes_.voters()));
-    if (!among(votes_.last().members, needed.tie_breaker)) needed.tie_breaker = 0;
-    return needed;
-}
-
 void Core::on_init(std::uint32_t service, Round, RingId ring, std::span<const NodeId> members,
                    std::span<const NodeId> continuing) {
     if (service == kQuorumService) {

@@ -74,7 +74,7 @@ public:
     Reason reason() const;
     wire::QuorumState state() const { return {leases_.epoch, quorate(), lapsed_, stalled_}; }
     // Also while this node's own leases do not suffice, as the other members' may.
-    Threshold votes_needed() const;   // of nodes, beside the device's vote; none without quorum or votes
+    Need votes_needed() const { return votes_.need(); }
     bool synchronised() const { return synchronised_; }
     // Of an open connection; changes nothing. `since`: when the ring was completed or gained quorum, whichever was later.
     // `device_current`: when a request last found the device's vote to be about the present ring. The caller keeps it.

@@ -146,6 +146,27 @@ bool Voting::waiting_for_all() const {
            (tally_ ? tally_->standing == Standing::waiting && !tally_->not_waiting.quorate : !quorate() && !last_.excused);
 }
 
+Need Voting::need() const {
+    if (rule_.provider == Provider::none) return {.threshold = {}, .has_quorum = true};
+    Need need{threshold()};
+    const std::uint64_t last_ring = tally_ && tally_->named_ring != 0 ? tally_->named_ring : quorate_ring_;
+    if (last_ring == 0) need.threshold.tie_breaker = 0;
+    if (need.threshold.tie_breaker != 0) need.tie_ring = static_cast<std::uint32_t>(last_ring);
+    if (rule_.has_witness()) need.arbiter_votes = 1;
+    // Nobody waits for a witness.
+    if (waiting_for_all())
+        need = {{std::max({last_.expected(), last_.floor, need.arbiter_votes + 1}) - need.arbiter_votes}};
+    need.has_quorum = quorate();
+    if (rule_.has_witness() || !local_.has(wire_vq::kQdeviceAlive)) return need;
+
+    need.arbiter_votes = std::min(voters().device_votes, kVotesMax);
+    if (local_.device_casts())
+        need.device = Need::Device::votes;
+    else if (!counting() && (quorate() || last_.reason == Reason::no_arbiter_vote))
+        need.device = Need::Device::refuses;
+    return need;
+}
+
 // --- messages
 
 // Corosync's flags speak of the members that have been heard so far.

@@ -7,6 +7,7 @@
 
 #include "libs/base/bytes.h"
 #include "libs/base/plausible_time.h"
+#include "libs/quorum/need.h"
 #include "libs/wire/leases.h"
 #include "workers/quorum/core/count.h"
 
@@ -116,6 +117,7 @@ public:
     const Count& last() const { return last_; }
     bool quorate() const { return last_.quorate(); }
     Threshold threshold() const { return threshold_of(rule_, last_.needed, last_.expected(), last_.preferred); }
+    Need need() const;
     NodeSpan uncounted() const { return uncounted_; }
     // These are about the ring that is being counted, if there is one.
     bool counting() const { return tally_.has_value(); }

@@ -39,20 +39,21 @@ TEST(LinkMonitor, ADeadLinkFailsFromItsFirstLostProbeOn) {
     const Instant first = link.now + milliseconds(50);
     link.probe(19, false);
     EXPECT_FALSE(link.monitor.usable());
-    EXPECT_EQ(link.monitor.dead_since(), kNever);
+    EXPECT_FALSE(link.monitor.failing());
     link.probe(1, false);
-    EXPECT_EQ(link.monitor.dead_since(), first);
-    EXPECT_EQ(link.monitor.lossy_since(), first);
+    EXPECT_TRUE(link.monitor.failing());
+    EXPECT_EQ(link.monitor.unusable_since(), first);
+    EXPECT_EQ(link.monitor.bad_since(), first);
 }
 
 TEST(LinkMonitor, AfterAnOutageItIsUsableWithTheSecondAnswerAndGoodWithThe24th) {
     Link link;
     link.probe(500, false);
     link.probe(1, true);
-    EXPECT_NE(link.monitor.dead_since(), kNever);
+    EXPECT_TRUE(link.monitor.failing());
     link.probe(1, true);
     EXPECT_TRUE(link.monitor.usable());
-    EXPECT_EQ(link.monitor.lossy_since(), kNever);
+    EXPECT_FALSE(link.monitor.failing());
     link.probe(21, true);
     EXPECT_FALSE(link.monitor.good());
     link.probe(1, true);
@@ -72,7 +73,7 @@ TEST(LinkMonitor, Losing15PercentEachWayNeverFails) {
     Link link;
     for (int i = 0; i < 100'000; ++i) {
         link.lose(1, 28);
-        ASSERT_EQ(link.monitor.lossy_since(), kNever) << i;
+        ASSERT_FALSE(link.monitor.failing()) << i;
     }
 }
 

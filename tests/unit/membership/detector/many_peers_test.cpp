@@ -22,6 +22,7 @@ public:
         under_way.emplace_back(now + delay, beat);
         if (beat.header.nodeid != 1) return;
         longest = std::max(longest, frame.size());
+        lists += beat.reachable || !beat.links || !beat.links->reports.empty() ? 1 : 0;
         if (!beat.answer) ++probes[beat.header.target];
     }
     void lease_table(const wire::LeaseTable&) override {}
@@ -34,10 +35,11 @@ public:
         for (const NodeId id : all) {
             config.self = id;
             nodes.emplace_back(config, id, *this, wire::FileRule{}).set_members(all, now);
+            nodes.back().beats.on_votes_needed({.threshold = rule.threshold(rule.expected_in_ring()), .has_quorum = true});
         }
         pass(kTimeout / 2);
         probes.clear();
-        longest = 0;
+        longest = lists = 0;
     }
 
     void pass(Duration time) {
@@ -63,7 +65,7 @@ public:
     std::deque<Parts> nodes;
     std::deque<std::pair<Instant, wire::Heartbeat>> under_way;
     std::map<NodeId, int> probes;
-    std::size_t longest = 0;
+    std::size_t longest = 0, lists = 0;
 };
 
 TEST_F(ManyPeers, AtRestEachIsProbedInEveryOtherRoundAndGetsNoList) {
@@ -71,7 +73,8 @@ TEST_F(ManyPeers, AtRestEachIsProbedInEveryOtherRoundAndGetsNoList) {
     pass(kTimeout);
     ASSERT_EQ(probes.size(), kCount - 1);
     for (const auto& [node, count] : probes) EXPECT_TRUE(count == 8 || count == 9) << node << ": " << count;
-    EXPECT_LT(longest, 80U);
+    EXPECT_EQ(lists, 0U);
+    EXPECT_LT(longest, 136U);
     EXPECT_EQ(nodes[1].beats.peers().at(1).report.reachable.size(), kCount - 1);
 }
 

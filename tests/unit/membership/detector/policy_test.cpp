@@ -1,131 +1,109 @@
-// Who steps aside, who is believed and who is admitted, for given sets of dead links.
+// Who is admitted, for given sets of dead links.
 #include <gtest/gtest.h>
 
 #include <set>
 
-#include "membership/detector/failure_detector.h"
 #include "membership/detector/merge_policy.h"
 
 namespace motet::detector {
 namespace {
 
-using Nodes = std::vector<NodeId>;
-constexpr Duration kTimeout = seconds(8);
+constexpr Duration kTimeout = seconds(8), kRound = kTimeout / 16;
 constexpr Instant kBegin{seconds(100).ns}, kNow = kBegin + kTimeout;
 
-// A ring whose `dead` links have carried nothing since kBegin.
-struct Ring {
-    NodeId nodes;
+// What one node knows. The `dead` links have carried nothing since kBegin, and the members of its ring are quorate.
+struct View {
+    NodeId self, nodes;
     std::set<std::pair<NodeId, NodeId>> dead;
-    NodeId heavy = 0;  // has two votes
+    Peers peers;
+    LinkMap map{self, 1};
 
-    bool works(NodeId a, NodeId b) const { return a != b && !dead.contains({a, b}) && !dead.contains({b, a}); }
-    std::uint32_t votes(NodeId node) const { return node == heavy ? 2 : 1; }
-    Peers seen_by(NodeId self) const {
-        Peers peers;
+    View(NodeId own, NodeId size, const std::set<NodeId>& outside, std::set<std::pair<NodeId, NodeId>> dead_links = {})
+        : self(own), nodes(size), dead(std::move(dead_links)) {
         for (NodeId id = 1; id <= nodes; ++id) {
             if (id == self) continue;
             Peer& peer = peers.emplace(id, Peer()).first->second;
-            peer.member = true;
-            peer.considered_since = {};
-            peer.heartbeats = true;
-            peer.votes = votes(id);
+            peer.member = !outside.contains(id);
+            peer.heartbeats = peer.report.admits = true;
             peer.link.answered(peer.link.probe(kBegin));
             for (int i = 0; i < 30 && !works(self, id); ++i) peer.link.probe(kBegin);
-            peer.report = {works(self, id) ? kNow : kBegin, true, wire::Departure::none, {}, false, {}};
-            for (NodeId other = 1; other <= nodes; ++other)
-                if (!works(self, id) || works(id, other)) peer.report.reachable.push_back(other);
+            wire::Heartbeat beat;
+            beat.links.emplace().reports = {{.node = id, .stamp = 1, .content = content_of(id, peer.member)}};
+            map.take(id, peer, beat, kNow);
         }
-        return peers;
+        update(kNow - kRound * 2);
+        update(kNow - kRound);
+        update(kNow);
     }
-    Nodes step_aside() const {
-        Nodes all;
-        for (NodeId id = 1; id <= nodes; ++id) {
-            const Peers peers = seen_by(id);
-            const FailureDetector detector(peers, id, votes(id), {2}, kTimeout, kNow);
-            if (detector.at_fault(detector.lossy())) all.push_back(id);
-        }
-        return all;
+    bool works(NodeId a, NodeId b) const { return a != b && !dead.contains({a, b}) && !dead.contains({b, a}); }
+    wire::LinkReport::Content content_of(NodeId id, bool quorate) const {
+        wire::LinkReport::Content content{.quorate = quorate, .needed = {nodes / 2 + 1}, .good = {}, .poor = {}};
+        for (NodeId other = 1; other <= nodes; ++other)
+            if (works(id, other)) content.good.push_back(other);
+        return content;
     }
+    // All peers name the same part.
+    void update(Instant now) {
+        wire::LinkReport::Content own = content_of(self, true);
+        own.good.clear();
+        map.update({own, false, false, kTimeout, kRound}, peers, now);
+        for (auto& [id, peer] : peers) peer.report.part = map.offer();
+    }
+    MergePolicy policy(bool quorate, bool closed = false) const { return {peers, map, quorate, closed}; }
 };
 
-TEST(FailureDetector, OfOneDeadLinkTheEndWithFewerVotesOrElseTheHigherIdStepsAside) {
-    EXPECT_EQ((Ring{3, {{1, 3}}}.step_aside()), Nodes{3});
-    EXPECT_EQ((Ring{3, {{1, 3}}, 3}.step_aside()), Nodes{1});
+TEST(MergePolicy, RingsMergeOnlyIfBothNameTheSamePart) {
+    View view(2, 3, {3});
+    EXPECT_TRUE(view.policy(true).may_merge(3));
+    EXPECT_FALSE(view.policy(true, true).may_merge(3));
+    ++view.peers.at(3).report.part;
+    EXPECT_FALSE(view.policy(true).may_merge(3));
 }
 
-TEST(FailureDetector, WhoHasMoreDeadLinksStepsAside) { EXPECT_EQ((Ring{5, {{1, 4}, {1, 5}}, 1}.step_aside()), Nodes{1}); }
-
-TEST(FailureDetector, NobodyStepsAsideInAPartition) {
-    EXPECT_EQ((Ring{4, {{1, 3}, {1, 4}, {2, 3}, {2, 4}}}.step_aside()), Nodes{});
-    EXPECT_EQ((Ring{2, {{1, 2}}}.step_aside()), Nodes{});
+TEST(MergePolicy, ANodeThatMissesAMemberIsNotAdmittedWithOrWithoutQuorum) {
+    View view(2, 3, {3}, {{1, 3}});
+    EXPECT_FALSE(view.policy(true).may_merge(3));
+    EXPECT_FALSE(view.policy(false).may_merge(3));
+    view.peers.at(3).heartbeats = false;
+    EXPECT_TRUE(view.policy(true).may_merge(3)) << "Totem tries a node that sends no heartbeats";
 }
 
-TEST(FailureDetector, NoLinkFailsBeforeTheTimeOutIsOverNorBesideANodeWithoutHeartbeats) {
-    Peers peers = Ring{3, {{1, 3}}}.seen_by(3);
-    EXPECT_EQ(FailureDetector(peers, 3, 1, {2}, kTimeout, kNow - milliseconds(1)).dead(), Nodes{});
-    EXPECT_EQ(FailureDetector(peers, 3, 1, {2}, kTimeout, kNow).dead(), Nodes{1});
-    peers.at(2).heartbeats = false;
-    EXPECT_EQ(FailureDetector(peers, 3, 1, {2}, kTimeout, kNow).dead(), Nodes{});
-    EXPECT_FALSE(FailureDetector(peers, 3, 1, {2}, kTimeout, kNow).at_fault(Nodes{1}));
-}
-
-TEST(FailureDetector, ANodeBehindABadLinkSpeaksOnlyForItself) {
-    const Peers peers = Ring{4, {{1, 4}}}.seen_by(1);
-    const FailureDetector detector(peers, 1, 1, {2}, kTimeout, kNow);
-    EXPECT_FALSE(detector.believes(4, 2));
-    EXPECT_TRUE(detector.believes(4, 4));
-    EXPECT_TRUE(detector.believes(2, 3));
-    EXPECT_TRUE(detector.trusts_stranger(2));
-    EXPECT_FALSE(detector.trusts_stranger(4));
-}
-
-TEST(FailureDetector, ANodeIsDispensableIfThoseThatSomebodyReachesHaveAQuorum) {
-    const Peers one_link = Ring{3, {{1, 3}}}.seen_by(3);
-    EXPECT_TRUE(FailureDetector(one_link, 3, 1, {2}, kTimeout, kNow).dispensable());
-    EXPECT_FALSE(FailureDetector(one_link, 3, 1, {3}, kTimeout, kNow).dispensable()) << "of four nodes one is off";
-    const Peers fourth_dead = Ring{4, {{1, 3}, {1, 4}, {2, 4}, {3, 4}}}.seen_by(3);
-    EXPECT_FALSE(FailureDetector(fourth_dead, 3, 1, {3}, kTimeout, kNow).dispensable());
-}
-
-TEST(MergePolicy, OnlyARingWithoutQuorumAdmitsOverALossyLink) {
-    Peers peers = Ring{2, {{1, 2}}}.seen_by(1);
-    Peer& peer = peers.at(2);
-    peer.member = false;
-    EXPECT_FALSE(MergePolicy(peers, false, false).admits(2));
+TEST(MergePolicy, ANodeWithoutReportsHasToAdmitThisOneAndNeedsAGoodLinkToAQuorateRing) {
+    View view(1, 2, {2}, {{1, 2}});
+    Peer& peer = view.peers.at(2);
+    peer.sends_links = false;
+    EXPECT_FALSE(view.policy(false).admits(2));
     for (int i = 0; i < 2; ++i) peer.link.answered(peer.link.probe(kNow));
-    EXPECT_TRUE(MergePolicy(peers, false, false).admits(2));
-    EXPECT_FALSE(MergePolicy(peers, true, false).admits(2));
+    EXPECT_TRUE(view.policy(false).may_merge(2));
+    EXPECT_FALSE(view.policy(true).may_merge(2));
+    peer.report.admits = false;
+    EXPECT_FALSE(view.policy(false).may_merge(2));
 }
 
-TEST(MergePolicy, OnlyARingWithoutQuorumAdmitsANodeThatMissesAMember) {
-    Peers peers = Ring{3, {{1, 3}}}.seen_by(2);
-    peers.at(3).member = false;
-    EXPECT_FALSE(MergePolicy(peers, true, false).may_merge(3));
-    EXPECT_TRUE(MergePolicy(peers, false, false).may_merge(3));
-    EXPECT_FALSE(MergePolicy(peers, false, true).may_merge(3));
-    peers.at(3).report.admits = false;
-    EXPECT_FALSE(MergePolicy(peers, false, false).may_merge(3));
-    peers.at(3).heartbeats = false;
-    EXPECT_TRUE(MergePolicy(peers, true, false).may_merge(3));
+TEST(MergePolicy, BesideAMemberWithoutReportsNobodyIsOutside) {
+    View view(2, 4, {}, {{1, 3}});
+    EXPECT_TRUE(view.map.is_outside(3, view.peers.at(3)));
+    view.peers.at(4).sends_links = false;
+    view.update(kNow);
+    EXPECT_FALSE(view.map.is_outside(3, view.peers.at(3)));
 }
 
 TEST(MergePolicy, AQuorateRingTakesNewcomersTogetherButDoesNotWaitForLong) {
-    Peers peers = Ring{4, {}}.seen_by(1);
-    for (const NodeId id : {3U, 4U}) peers.at(id).member = false, peers.at(id).usable_since = kNow;
-    const auto waits = [&](Instant now) { return MergePolicy(peers, true, false).awaits_others(3, seconds(3), now); };
+    View view(1, 4, {3, 4});
+    for (const NodeId id : {3U, 4U}) view.peers.at(id).usable_since = kNow;
+    const auto waits = [&](Instant now) { return view.policy(true).awaits_others(3, seconds(3), now); };
     EXPECT_FALSE(waits(kNow));
-    peers.at(4).report.reachable = {1};
+    view.peers.at(4).report.part = 0;
     EXPECT_TRUE(waits(kNow));
-    peers.at(4).usable_since = kNow + seconds(3);
+    view.peers.at(4).usable_since = kNow + seconds(3);
     EXPECT_FALSE(waits(kNow + seconds(3))) << "a link that comes and goes must not keep another node out";
 }
 
 TEST(MergePolicy, ASilentNodeIsAwaitedOnlyIfItWasLostWithTheNewcomer) {
-    Peers peers = Ring{4, {{1, 4}}}.seen_by(1);
-    peers.at(3).member = peers.at(4).member = false;
+    View view(1, 4, {3, 4}, {{1, 4}});
+    Peers& peers = view.peers;
     peers.at(3).usable_since = kNow;
-    const auto waits = [&] { return MergePolicy(peers, true, false).awaits_others(3, seconds(3), kNow); };
+    const auto waits = [&] { return view.policy(true).awaits_others(3, seconds(3), kNow); };
     EXPECT_FALSE(waits());
     peers.at(3).session_since = {};
     peers.at(3).lost_at = peers.at(4).lost_at = kBegin;
@@ -138,12 +116,12 @@ TEST(MergePolicy, ASilentNodeIsAwaitedOnlyIfItWasLostWithTheNewcomer) {
 }
 
 TEST(MergePolicy, NewcomersDoNotMergeWithEachOtherOnTheirWayToAQuorateRing) {
-    Peers peers = Ring{3, {}}.seen_by(3);
-    for (auto& [id, peer] : peers) peer.member = false, peer.usable_since = kNow;
-    EXPECT_FALSE(MergePolicy(peers, false, false).awaits_others(2, kTimeout, kNow));
-    peers.at(1).report.quorate = true;
-    EXPECT_TRUE(MergePolicy(peers, false, false).awaits_others(2, kTimeout, kNow));
-    EXPECT_FALSE(MergePolicy(peers, false, false).awaits_others(1, kTimeout, kNow));
+    View view(3, 3, {1, 2});
+    for (auto& [id, peer] : view.peers) peer.usable_since = kNow;
+    EXPECT_FALSE(view.policy(false).awaits_others(2, kTimeout, kNow));
+    view.peers.at(1).report.quorate = true;
+    EXPECT_TRUE(view.policy(false).awaits_others(2, kTimeout, kNow));
+    EXPECT_FALSE(view.policy(false).awaits_others(1, kTimeout, kNow));
 }
 
 }  // namespace

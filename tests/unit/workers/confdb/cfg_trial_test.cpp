@@ -87,7 +87,7 @@ TEST(ReloadOfRrpMode, IsRefusedBesideANodeThatWouldKeepItsValue) {
             for (auto& [from, bytes] : ring.bus) {
                 auto message = wire::cfg::decode_reload_message(bytes, false);
                 if (from != 2 || !message) continue;
-                message->trial &= static_cast<std::uint8_t>(~cfg::kReloadsRrpMode);
+                message->trial &= static_cast<std::uint8_t>(~wire::cfg::kReloadsRrpMode);
                 Bytes older;
                 wire::cfg::encode_reload_message(*message, older);
                 bytes = older;
@@ -100,7 +100,8 @@ TEST(ReloadOfRrpMode, IsRefusedBesideANodeThatWouldKeepItsValue) {
 }
 
 TEST_F(ReloadTrial, EveryVoteSaysThatItsNodeTriesLinks) {
-    EXPECT_EQ(cfg::message_of(cfg::vote_for(ring_[1].found, false)).trial, wire::cfg::kTriesLinks | cfg::kReloadsRrpMode)
+    EXPECT_EQ(cfg::message_of(cfg::vote_for(ring_[1].found, false)).trial,
+              wire::cfg::kTriesLinks | wire::cfg::kReloadsRrpMode)
         << "without it a node of 0.8 leaves the trial out";
 }
 

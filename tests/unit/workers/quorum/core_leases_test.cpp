@@ -299,7 +299,7 @@ TEST(VotesNeeded, FollowTheDeviceAndVotesSetByHand) {
     Cluster c(3, s);
     const RingId ring = c.ring({1, 2, 3});
     Node& node = c.node(1);
-    EXPECT_EQ(node.core.votes_needed().votes, 3U);
+    EXPECT_EQ(node.core.votes_needed(), (Need{.threshold = {3}, .has_quorum = true}));
     ASSERT_EQ(node.open(8, client::Interface::votequorum), kOk);
     node.ask(8, Request::device_register, record(device_name("Qdevice")));
     c.deliver({1, 2, 3});
@@ -309,15 +309,17 @@ TEST(VotesNeeded, FollowTheDeviceAndVotesSetByHand) {
     poll.ring_rep = ring.rep;
     poll.ring_seq = ring.seq;
     ASSERT_EQ(node.ask(8, Request::device_poll, record(poll)), kOk);
-    EXPECT_EQ(node.core.votes_needed().votes, 1U);
+    const Need with_device = node.core.votes_needed();
+    EXPECT_EQ(with_device, (Need{.threshold = {3}, .arbiter_votes = 2, .device = Need::Device::votes, .has_quorum = true}));
+    EXPECT_EQ(Need::of(with_device.threshold.word(), with_device.second_word()), with_device);
 
     Cluster five(5);
     five.ring({1, 2});
-    EXPECT_EQ(five.node(1).core.votes_needed().votes, 0U);
+    EXPECT_EQ(five.node(1).core.votes_needed(), Need{.threshold = {3}});
     ASSERT_EQ(five.node(1).open(8, client::Interface::votequorum), kOk);
     ASSERT_EQ(five.node(1).ask(8, Request::set_expected, record(3U)), kOk);
     five.deliver({1, 2});
-    EXPECT_EQ(five.node(2).core.votes_needed().votes, 2U);
+    EXPECT_EQ(five.node(2).core.votes_needed().threshold.votes, 2U);
 }
 
 TEST(VotesNeeded, NameTheNodeThatBreaksATie) {
@@ -329,7 +331,7 @@ TEST(VotesNeeded, NameTheNodeThatBreaksATie) {
         Cluster c(nodes, s);
         c.ring(first(nodes));
         c.ring({1, 2, 3});
-        EXPECT_EQ(c.node(2).core.votes_needed().tie_breaker, wanted);
+        EXPECT_EQ(c.node(2).core.votes_needed().threshold.tie_breaker, wanted);
     }
 }
 
