@@ -25,8 +25,8 @@ struct LeaseTable {
     std::vector<Entry> entries;
     std::vector<Entry> pending;          // leases of new members, which count from the next decision on
     std::optional<QuorateRing> outside;  // a quorate ring with another rule, of which a member is heard
-    // The vote of a quorum device. not_yet: a node outside may hold a lease from an earlier process. withheld: this node
-    // is sick, and the device's server has to give it up.
+    // The vote of a quorum device. not_yet: a node outside may hold a lease from an earlier process, or a better part is
+    // forming. withheld: this node is sick, and the device's server has to give it up.
     enum class Device : std::uint8_t { counts, not_yet, withheld } device = Device::counts;
     std::vector<NodeId> bad_links = {};  // a quorate ring is heard, and keeps this node out for its links to these
     // The sequence of the ring in which this node, under sbd, has lost its quorum, or peers without which the nodes

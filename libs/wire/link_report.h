@@ -39,6 +39,7 @@ struct LinkReports {
     // The sender's ring has a member that sends no reports, so Totem alone picks its members.
     bool by_totem = false;
     bool closed = false;          // The sender merges with nobody, so no link to it counts.
+    bool suffers = false;         // Its ring does not work for the sender, which has a bad link to a member.
     std::uint32_t part = 0;       // digest() of the part that the sender would merge into; 0: none
     std::uint64_t has_stamp = 0;  // of the receiver's report as the sender has it; 0: none
     std::vector<LinkReport> reports;

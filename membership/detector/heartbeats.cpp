@@ -55,7 +55,7 @@ void Heartbeats::takes_part(NodeId node, bool heartbeats) {
 void Heartbeats::on_votes_needed(const quorum::Need& need) {
     if (need == need_) return;
     need_ = need;
-    if (need.device != quorum::Need::Device::untried) device_refuses_ = need.device == quorum::Need::Device::refuses;
+    device_refuses_ &= need.device != quorum::Need::Device::votes;
     follow_links_soon();
 }
 
@@ -395,6 +395,10 @@ Duration Heartbeats::shortest_timeout() const {
 void Heartbeats::follow_links(Instant now) {
     followed_at_ = now;
     follow_due_ = kNever;
+    // A node that is left out gets no vote anyway, so it learns nothing of its own way to the device.
+    if (const std::vector<NodeId>& best = map_.choice().best;
+        need_.device == quorum::Need::Device::refuses && best.size() > 1)
+        device_refuses_ |= leases_.counted() && leases_.members() == best;
     map_.update({own_report(now), closed(), ring_works_, shortest_timeout(), round()}, peers_, now);
 }
 
@@ -410,14 +414,26 @@ std::vector<NodeId> Heartbeats::outside(std::span<const NodeId> nodes, Instant n
     std::vector<NodeId> found;
     if (!map_.has_lasted(now - round() * kRoundsToAgree)) return found;
     for (const NodeId node : nodes)
-        if (const auto peer = peers_.find(node); peer != peers_.end() && map_.is_outside(node, peer->second))
+        if (const auto peer = peers_.find(node); peer != peers_.end()
+                                                     ? map_.is_outside(node, peer->second)
+                                                     : map_.chooses() && node != config_.self && !may_hear(node))
             found.push_back(node);
     return found;
 }
 
+bool Heartbeats::believes(NodeId sender, NodeId given_up) const {
+    const auto is_good = [this](NodeId node) { return peers_.contains(node) && peers_.at(node).link.good(); };
+    const auto in_part = [this](NodeId node) { return peers_.contains(node) && peers_.at(node).in_part; };
+    if (!all_members_report(peers_) || !is_good(given_up)) return true;
+    return is_good(sender) && (in_part(sender) || !in_part(given_up));
+}
+
 bool Heartbeats::has_to_part(Instant now) const {
     return std::ranges::any_of(peers_, [&](const auto& each) {
-        return each.second.outside_since <= now - config_.timeout / 2 && (!need_.has_quorum || each.second.link.failing());
+        const Peer& peer = each.second;
+        if (!need_.has_quorum) return peer.outside_since <= now - config_.timeout / 2;
+        return peer.outside_since <= now - round() * kRoundsToAgree && peer.link.failing() &&
+               peer.link.bad_since() <= now - config_.timeout;
     });
 }
 

@@ -72,8 +72,11 @@ public:
 
     // Those of these nodes that belong in another part. None while the choice is new.
     std::vector<NodeId> outside(std::span<const NodeId> nodes, Instant now);
-    // Whether a considered node has been in another part for so long that all nodes have the same reports. A link that
-    // is recovering costs a quorate ring no member.
+    // Whether to follow a member in giving a node up. One that has just gone deaf gives healthy nodes up before any report
+    // shows that.
+    bool believes(NodeId sender, NodeId given_up) const;
+    // Whether a considered node has been in another part for long enough. With quorum, the link to it must also have been
+    // bad for T, and not be recovering.
     bool has_to_part(Instant now) const;
     const LinkMap& link_map() const { return map_; }
     // For Health: the considered nodes whose link has been bad for the whole time-out.

@@ -26,14 +26,15 @@ void LinkMap::begin_session(std::uint64_t session) {
 }
 
 bool LinkMap::take(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant now) {
-    const bool chose = peer.chooses(), was_closed = peer.report.closed;
+    const bool chose = peer.chooses(), was_closed = peer.report.closed, suffered = peer.report.suffers;
     peer.sends_links = beat.links.has_value();
     peer.report.by_totem = beat.links && beat.links->by_totem;
     peer.report.closed = beat.links && beat.links->closed;
+    peer.report.suffers = beat.links && beat.links->suffers;
     peer.report.part = beat.links ? beat.links->part : 0;
     if (!beat.links) return chose;
     peer.report.has_stamp = beat.links->has_stamp;
-    bool news = chose != peer.chooses() || was_closed != peer.report.closed;
+    bool news = chose != peer.chooses() || was_closed != peer.report.closed || suffered != peer.report.suffers;
     // A node leaves its report out only if this one has it.
     if (const auto known = known_.find(from); known != known_.end()) known->second.heard_at = now;
     for (const wire::LinkReport& report : beat.links->reports) {
@@ -66,6 +67,7 @@ void LinkMap::stamp(wire::Heartbeat& beat, Peer& peer, Instant now) {
     const auto theirs = known_.find(to);
     wire::LinkReports& links =
         beat.links.emplace(wire::LinkReports{.by_totem = !chooses_,
+                                             .suffers = suffers_,
                                              .part = offer_,
                                              .has_stamp = theirs != known_.end() ? theirs->second.report.stamp : 0,
                                              .reports = {}});
@@ -99,12 +101,16 @@ void LinkMap::stamp(wire::Heartbeat& beat, Peer& peer, Instant now) {
 void LinkMap::list_links(wire::LinkReport::Content& report, const Self& self, const Peers& peers, Instant now) {
     if (self.closed || !chooses_) return;
     const wire::LinkReport::Content& last = own().content;
+    // If only the node that suffers told the truth, its link would seem to be the only bad one.
+    const bool works = self.ring_works && std::ranges::none_of(peers, [](const auto& each) {
+                           return each.second.member && each.second.link.good() && each.second.report.suffers;
+                       });
     for (const auto& [node, peer] : peers) {
         if (!peer.heartbeats || !peer.sends_links || peer.report.closed) continue;
         // The silence between two processes says nothing of the link.
         const auto is_recent = [&](Instant since) { return std::max(since, peer.session_since) > now - self.timeout / 2; };
         const bool was_listed = has(last.good, node) || has(last.poor, node);
-        if (peer.link.good() || (peer.member && self.ring_works) ||
+        if (peer.link.good() || (peer.member && works) ||
             (peer.considered() && has(last.good, node) && is_recent(peer.link.bad_since())))
             report.good.push_back(node);
         else if ((peer.considered() || !report.quorate) &&
@@ -139,6 +145,9 @@ void LinkMap::update(const Self& self, Peers& peers, Instant now) {
         peers, [](const auto& each) { return !each.second.member || (each.second.heartbeats && each.second.sends_links); });
     wire::LinkReport::Content report = self.report;
     list_links(report, self, peers, now);
+    suffers_ = !self.ring_works && std::ranges::any_of(peers, [&](const auto& each) {
+        return each.second.member && !has(report.good, each.first);
+    });
     if (wire::LinkReport& last = own(); report != last.content) {
         links_untold_ |= report.good != last.content.good || report.poor != last.content.poor;
         last.content = std::move(report);

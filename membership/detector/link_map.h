@@ -61,7 +61,7 @@ private:
     NodeId self_;
     std::map<NodeId, Known> known_;  // at most kNodesMax
     Choice choice_;
-    bool chooses_ = true, changed_ = true, links_untold_ = false;
+    bool chooses_ = true, changed_ = true, links_untold_ = false, suffers_ = false;
     std::uint32_t offer_ = 0;
     std::uint64_t news_ = 0;  // counts the changes of all reports
     Instant chosen_at_, search_due_ = kNever, divided_since_ = kNever, deadline_ = kNever;

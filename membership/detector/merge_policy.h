@@ -20,8 +20,14 @@ public:
     bool admits(NodeId node) const {
         const Peer& asking = peers_.at(node);
         if (closed_ || !asking.link.usable()) return false;
-        if (!by_parts(asking)) return !quorate_ || asking.link.good();
-        return asking.in_part && map_.offer() != 0 && asking.report.part == map_.offer();
+        if (by_parts(asking)) return asking.in_part && map_.offer() != 0 && asking.report.part == map_.offer();
+        // Without parts, a node that misses a member would break a quorate ring up again and again.
+        const auto is_reached = [&](const auto& each) {
+            const auto& [id, peer] = each;
+            return id == node || !peer.member || !peer.link.usable() || asking.report.reaches(id);
+        };
+        return !quorate_ ||
+               (asking.link.good() && (!all_members_report(peers_) || std::ranges::all_of(peers_, is_reached)));
     }
 
     // Both halves. Of a node without heartbeats nothing is known, and Totem tries.

@@ -196,6 +196,7 @@ private:
     bool may_merge(NodeId node) override;
     bool may_interrupt_sync(NodeId node) override { return held_.may_interrupt(node, now_); }
     std::vector<NodeId> outside(std::span<const NodeId> nodes) override;
+    bool believes(NodeId sender, NodeId given_up) override { return heartbeats_.believes(sender, given_up); }
     void leaves_for_missing_frames() override;
     void lease_table(const wire::LeaseTable& table) override;
     void granted(NodeId to, Instant until) override { transport_.store_grant(to, until); }
@@ -285,6 +286,8 @@ private:
     totem::Verdict verdict_ = totem::Verdict::none;
     std::uint64_t least_ring_seq_ = 0;      // after a rollback
     bool first_ = true;                     // no ring with others yet
+    Instant told_parting_until_;  // It may give the others up in several steps, which are one departure.
+    bool left_out_ = false;  // It is alone because another part was chosen, and has had no member since.
     bool sick_ = false;                     // While it stays alone, it must not have the vote of a quorum device.
     bool lost_members_ = false;             // in the last change of the ring
     std::uint64_t disk_doubted_since_ = 0;

@@ -158,7 +158,10 @@ void Node::note_parting(std::span<const NodeId> considered) {
     if (parted.empty() || heartbeats_.closed()) return;
     parting_ = choice;
     if (choice.own == choice.best) return;
+    left_out_ = considered.size() == 1;
     heartbeats_.depart_from(parted, wire::Departure::bad_links, now_);
+    if (told_parting_until_ > now_) return;
+    told_parting_until_ = now_ + config_.timeout() / 2;
     departure_ = {wire::Departure::bad_links, "it comes back when its links are good"};
 }
 
@@ -168,9 +171,10 @@ void Node::follow_totem() {
     if (leases_.set_counted(counted) && counted && leases_.quorate()) heartbeats_.tell_non_members();
     if (std::exchange(followed_, totem_.changes()) == totem_.changes()) return;
     const std::vector<NodeId> live = totem_.live_members();
-    stale_view_.on_change(live, totem_.state() != totem::State::operational, now_);
+    stale_view_.on_change(live, totem_.state() != totem::State::operational, totem_.missed_for(), now_);
     if (without_leases()) return;
     const std::vector<NodeId> considered = totem_.considered();
+    left_out_ &= live.size() == 1;
     note_parting(considered);
     set_members(live, considered);
 }
@@ -231,6 +235,10 @@ void Node::lease_table(const wire::LeaseTable& leases) {
     table.outside = gossip_.ring_outside(heartbeats_.peers());
     table.disk_doubted_since = under_sbd_ ? disk_doubted_since_ : 0;
     table.bad_links = heartbeats_.kept_out_by(now_);
+    // The device's server chooses this node if a member of the chosen part has lost the device, and does not know that yet.
+    // Quorate alone, it would fence the healthy nodes with which it is about to form a ring.
+    left_out_ &= heartbeats_.link_map().choice().best != std::vector{config_.totem.self};
+    if (left_out_) table.device = wire::LeaseTable::Device::not_yet;
     if (heartbeats_.closed() && sick_) table.device = wire::LeaseTable::Device::withheld;
     worker->lease_table(table);
 }

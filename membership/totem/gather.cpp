@@ -132,7 +132,8 @@ NodeSet Core::given_up_after(NodeId from, bool leave, const NodeSet& all, const 
     if (names_self || !contains(memb_, from) || contains(outside, from)) {
         for (const NodeId node : outside) given_up.add(node);
     } else {
-        for (const NodeId node : failed) given_up.add(node);
+        for (const NodeId node : failed)
+            if (node == from || out_->believes(from, node)) given_up.add(node);
     }
     return given_up;
 }

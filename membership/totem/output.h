@@ -72,6 +72,8 @@ public:
     virtual bool may_interrupt_sync(NodeId /*non_member*/) { return false; }
     // Those of these nodes that do not belong in one ring with this one.
     virtual std::vector<NodeId> outside(std::span<const NodeId>) { return {}; }
+    // Whether to take over that one member has given up another.
+    virtual bool believes(NodeId /*sender*/, NodeId /*given_up*/) { return true; }
     // This node has missed a frame for too long, and leaves the others.
     virtual void leaves_for_missing_frames() {}
 };

@@ -21,7 +21,7 @@ public:
 
     // Nothing: the device has to ask again.
     std::optional<bool> ask(NodeId node, RingId ring, const std::vector<NodeId>& members, Instant now) {
-        if (unheard_.contains(node)) return false;
+        if (unheard_.contains(node)) return forget(node), false;
         std::erase_if(clients_, [now](const auto& each) { return each.second.given_up <= now; });
         Client& asking = clients_[node];
         asking.ring = ring;
@@ -38,7 +38,11 @@ public:
     }
     // The node has ended or stands still.
     void forget(NodeId node) { clients_.erase(node); }
-    void lose(NodeId node) { forget(node), unheard_.insert(node); }
+    // A client gives its vote up before the server gives the client up.
+    void lose(NodeId node) {
+        unheard_.insert(node);
+        if (const auto found = clients_.find(node); found != clients_.end() && !found->second.has_vote) forget(node);
+    }
     bool hears(NodeId node) const { return !unheard_.contains(node); }
     // It has not yet given up a silent client elsewhere that has its vote.
     bool waits_outside(const std::vector<NodeId>& nodes, Instant now) const {

@@ -33,6 +33,7 @@ public:
             case 9: second_witness(); break;
             case 10: token_changes(); break;
             case 11: power_cut_before_the_key_is_delivered(); break;
+            case 12: restored_behind_a_cut(); break;
             default: history(); break;
         }
         return finish();
@@ -103,6 +104,17 @@ private:
         for (const NodeId node : losers_) add(Act::start, node);
         pass(chance_.between(0, 2 * timeout_us_));
         add(chance_.percent(50) ? Act::witness_wipe : Act::witness_restore);
+    }
+
+    // The witness forgets whom it has voted for, and then hears only the other half. That can only be judged by Order.
+    void restored_behind_a_cut() {
+        for (const NodeId node : losers_) add(Act::crash, node);
+        pass(2 * timeout_us_);
+        add(Act::partition).components = {losers_};
+        for (const NodeId node : losers_) add(Act::start, node);
+        pass(2 * timeout_us_);
+        for (const NodeId node : winners_) lose(node, 0, kEvery);
+        add(Act::witness_restore);
     }
 
     void split() {

@@ -290,7 +290,7 @@ private:
     Instant reloaded_at_{};
     std::vector<File> ever_in_force_;
     std::vector<NodeId> quorate_before_;
-    Instant last_step_at_{}, changed_at_{};
+    Instant last_step_at_{}, changed_at_{}, first_changed_at_ = kNever, put_off_until_{};
     Instant surveyed_at_{}, calm_from_{}, availability_due_ = kNever;
     bool over_ = false;      // the run is broken off
     bool ended_ = false;     // no more steps

@@ -99,13 +99,18 @@ void World::judge_settling(const SimNode& n, const std::vector<NodeId>& island) 
 
 void World::judge_availability() {
     const Instant due = std::exchange(availability_due_, kNever);
-    for (const auto& n : nodes_)
-        if (n->processes_ && !n->stopping_) judge_recovery(*n);
     // A node that has missed a new key or new addresses needs an administrator.
     std::set<std::pair<std::uint32_t, std::uint32_t>> kinds;
     for (const auto& n : nodes_)
         if (n->alive()) kinds.emplace(n->keys_->network(), n->keys_->sends());
-    // So may one at which a fault has interrupted a change of the key, when that ends by itself.
+    // The end of an interrupted change of the key may just have cut a node off, and Recovery's 2 T count from there.
+    if (kinds.size() > 1 && due != put_off_until_) {
+        availability_due_ = put_off_until_ = due + longest_timeout_ * 2;
+        return promises_.available({}, due);
+    }
+    for (const auto& n : nodes_)
+        if (n->processes_ && !n->stopping_) judge_recovery(*n);
+    // A node may also need one when a change of the key ends by itself that a fault has interrupted.
     if (std::ranges::any_of(nodes_, [](const auto& n) { return n->alive() && n->keys_->holds_two_keys(); })) {
         availability_due_ = due + longest_timeout_;
         return promises_.available({}, due);

@@ -247,6 +247,7 @@ void World::settle(SimNode& n) {
     if (const auto state = n.node_->totem().state(); state != n.last_state_) {
         n.last_state_ = state;
         changed_at_ = queue_.now();
+        first_changed_at_ = std::min(first_changed_at_, changed_at_);
         if (state == totem::State::gather) promises_.ring_left(n.id_, queue_.now());
         trace("node %u: %s", n.id_, totem::name(state));
     }

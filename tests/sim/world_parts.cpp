@@ -22,6 +22,7 @@ void World::note_quorate_members(const Step& step) {
         for (const auto& n : nodes_)
             if (availability_due_ == kNever && promises_.reads_quorate(n->id_)) quorate_before_.push_back(n->id_);
         for (const auto& n : nodes_) n->lost_quorum_ = false;
+        first_changed_at_ = kNever;
     }
     if (!changes_links(step.act)) quorate_before_.clear();
 }
@@ -80,11 +81,17 @@ void World::judge_progress(Instant due) {
         most = std::max(most.value_or(0), needs_device ? 0 : std::ranges::count_if(some, was_quorate));
     }
     if (!ended_) history_.figures.owed_ring = most ? 1 : 0;
-    const auto waits_for_device = [this](NodeId id) {
+    const auto waits_for_order = [this, due](NodeId id) {
         const node::Node& node = *at(id).node_;
-        return at(id).in_force_.device != 0 && node.totem().state() == totem::State::operational && !node.sync().complete();
+        const node::Wait::For reason = node.wait(due).reason;
+        const bool uncounted = node.totem().state() == totem::State::operational && !node.sync().complete();
+        return uncounted &&
+               (at(id).in_force_.device != 0 || reason == node::Wait::For::lease || reason == node::Wait::For::witness);
     };
-    if (!most || lossy || std::ranges::any_of(running, waits_for_device)) return;
+    // A ring can work over a link that is dead one way, until libknet takes that out of use at its other end too.
+    const bool broke_late =
+        plan_.link.knet != 0 && first_changed_at_ != kNever && first_changed_at_ > due - plan_.timeout();
+    if (!most || lossy || broke_late || std::ranges::any_of(running, waits_for_order)) return;
 
     // A member that misses the quorum device has no quorum of its own.
     std::vector<NodeId> quorate = running;
@@ -100,7 +107,10 @@ void World::judge_progress(Instant due) {
     else if (kept < *most)
         history_.violate("Progress", "at %lld ms the quorate ring has kept %td members, and could have kept %td", ms, kept,
                          *most);
-    promises_.has_to_last(std::move(quorate));
+    const auto has_dead_link = [&](NodeId from) {
+        return std::ranges::any_of(quorate, [&](NodeId to) { return from != to && network_.is_dead(from, to); });
+    };
+    if (plan_.link.knet == 0 || std::ranges::none_of(quorate, has_dead_link)) promises_.has_to_last(std::move(quorate));
 }
 
 // For the count of graphs.

@@ -36,6 +36,7 @@ SLOW_DEVICE = (
     "device {; model: net; votes: 1; timeout: 40000; sync_timeout: 40000; net {; host: 10.77.0.200; tls: off; "
     "algorithm: ffsplit; tie_breaker: lowest; connect_timeout: 1000; }; }"
 )
+LAST_MAN_DEVICE = "device {; model: net; net {; host: 10.77.0.200; tls: off; algorithm: lms; connect_timeout: 1000; }; }"
 
 
 class Trial:
@@ -364,11 +365,35 @@ def address(t: Trial) -> None:
         wait_together(t.all)
 
 
-def slow_device(t: Trial) -> None:
-    """A quorum device takes longer over a new ring than a worker may take over anything else."""
+def need_device() -> None:
     for program in ("corosync-qdevice", "corosync-qnetd", "corosync-quorumtool"):
         if shutil.which(program) is None:
             skip(f"{program} is not installed")
+
+
+def end_misses_device(t: Trial) -> None:
+    """The link 1-2 dies, and node 1 loses the quorum device too. Quorate alone, node 2 would fence the healthy node 3."""
+    need_device()
+    with t.ring(3, quorum=LAST_MAN_DEVICE, token=1500) as (_, *others):
+        start_arbiter(t.cluster)
+        for node in (1, 2, 3):
+            start_device(t.cluster, node)
+        wait_for("the votes of the device", lambda: all(voting(t.cluster, node) for node in (1, 2, 3)), 40)
+        t.checks.watch()
+        t.struck = time.monotonic()
+        t.firewall(1, "ip saddr { 10.77.0.2, 10.77.0.200 } drop")
+        t.firewall(2, "ip saddr 10.77.0.1 drop")
+        formed = wait_together(others, 60)
+        time.sleep(2 * t.timeout)
+        alone = [word for word in story(others, t.struck) if word.quorate and len(word.members) == 1]
+        t.steady("no node is quorate alone", not alone, alone)
+        t.struck = formed
+        t.patience(others)
+
+
+def slow_device(t: Trial) -> None:
+    """A quorum device takes longer over a new ring than a worker may take over anything else."""
+    need_device()
     with t.ring(2, quorum=SLOW_DEVICE) as everybody:
         start_arbiter(t.cluster)
         device, _ = [start_device(t.cluster, node) for node in (1, 2)]
@@ -461,6 +486,7 @@ def new_file(t: Trial) -> None:
 # The longest first, each with the transport of the short run.
 CASES: dict[str, tuple[Callable[[Trial], None], str]] = {
     "slow-device": (slow_device, "udps"),
+    "end-misses-device": (end_misses_device, "knet"),
     "lone-message": (lone_message, "udps"),
     "lossy": (lossy, "udps"),
     "after-blackout": (after_blackout, "udps"),

@@ -303,7 +303,8 @@ void Core::vote_request(ConnId conn, client::Request type, std::uint64_t request
         case client::Request::device_poll: {
             client::PollRequest poll;
             if (!read(payload, poll)) return refuse();
-            if (leases_.device != wire::LeaseTable::Device::counts) poll.vote = 0;
+            vote_held_back_ = poll.vote != 0 && leases_.device != wire::LeaseTable::Device::counts;
+            if (vote_held_back_) poll.vote = 0;
             release_poll();     // a client that has waited in vain asks again
             // A vote that is taken back must not count any longer, so that is never held. A poll for an old ring takes none back.
             const bool takes_back = poll.vote == 0 && present({}).device && RingId{poll.ring_rep, poll.ring_seq} == votes_.ring();

@@ -74,7 +74,11 @@ public:
     Reason reason() const;
     wire::QuorumState state() const { return {leases_.epoch, quorate(), lapsed_, stalled_}; }
     // Also while this node's own leases do not suffice, as the other members' may.
-    Need votes_needed() const { return votes_.need(); }
+    Need votes_needed() const {
+        Need need = votes_.need();
+        if (vote_held_back_ && need.device == Need::Device::refuses) need.device = Need::Device::votes;
+        return need;
+    }
     bool synchronised() const { return synchronised_; }
     // Of an open connection; changes nothing. `since`: when the ring was completed or gained quorum, whichever was later.
     // `device_current`: when a request last found the device's vote to be about the present ring. The caller keeps it.
@@ -185,6 +189,7 @@ private:
     std::map<ConnId, Client> clients_;
     PendingRegistration pending_;
     HeldPoll held_poll_;
+    bool vote_held_back_ = false;  // The last poll had the vote, and membership does not let it count.
     std::map<NodeId, Bytes> extra_info_;   // none is empty
     // The quorum service's own view of rings.
     RingId ring_;

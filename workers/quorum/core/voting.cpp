@@ -298,6 +298,11 @@ void Voting::reconfigure(const Rule& rule, bool anew, NodeSpan with_other_files,
     for (Voters* const each : {&last_.voters, tally_ ? &tally_->voters : &last_.voters}) {
         each->own() = last_.voters.own();
         each->device_votes = last_.voters.device_votes;
+        // Where votes move from one node to another, a sum of old and new ones would raise the expected votes for good.
+        for (const Rule::Node& listed : rule_.nodes)
+            if (const Rule::Node* was = old.find(listed.id);
+                was != nullptr && was->votes != listed.votes && each->find(listed.id) != nullptr)
+                each->entry(listed.id).votes = listed.votes;
         for (const NodeId node : with_other_files)
             if (const Rule::Node* listed = rule_.find(node); listed != nullptr && each->find(node) != nullptr)
                 each->entry(node).votes = listed->votes;

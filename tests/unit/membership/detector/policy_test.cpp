@@ -80,6 +80,16 @@ TEST(MergePolicy, ANodeWithoutReportsHasToAdmitThisOneAndNeedsAGoodLinkToAQuorat
     EXPECT_FALSE(view.policy(false).may_merge(2));
 }
 
+TEST(MergePolicy, AQuorateRingAdmitsNoNodeWithoutReportsThatMissesAMember) {
+    View view(2, 3, {3}, {{1, 3}});
+    Peer& peer = view.peers.at(3);
+    peer.sends_links = false;
+    peer.report.reachable = {2};
+    EXPECT_FALSE(view.policy(true).admits(3));
+    peer.report.reachable = {1, 2};
+    EXPECT_TRUE(view.policy(true).admits(3));
+}
+
 TEST(MergePolicy, BesideAMemberWithoutReportsNobodyIsOutside) {
     View view(2, 4, {}, {{1, 3}});
     EXPECT_TRUE(view.map.is_outside(3, view.peers.at(3)));
