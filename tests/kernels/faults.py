@@ -1,8 +1,9 @@
-"""What is done to a cluster. Faults strike alpha: it has the file system, and the fence delay would let it win a race."""
+"""What is done to a cluster. Most faults strike alpha: it has the file system, and the fence delay would let it win a race."""
 
 import contextlib
 import os
 import signal
+import subprocess
 import time
 
 from clusters import TOKEN_SECONDS, T
@@ -43,6 +44,18 @@ def cut(cluster):
     if len(cluster.nodes) == 2:
         cluster.rack.spared = ("alpha",)
     cluster.rack.vms("cut", "alpha")
+    expect_fencing(cluster)
+
+
+def dead_link(cluster):
+    """Beta still reaches both of the others. DLM needs every connection, so one end has to go, and that is the higher id."""
+    if len(cluster.nodes) == 2:
+        return cut(cluster)
+    cluster.before_fault()
+    cluster.rack.spared = cluster.nodes[:-1]
+    for node in (cluster.nodes[0], cluster.nodes[-1]):
+        subprocess.run(["ip", "-n", cluster.rack.folder.name, "link", "set", "dev", f"{node}-0", "type", "bridge_slave", "isolated", "on"],
+                       check=True, timeout=60)
     expect_fencing(cluster)
 
 
@@ -137,6 +150,7 @@ def upgrade(cluster, packages):
 FAULTS = {
     "power": power,
     "cut": cut,
+    "dead-link": dead_link,
     "short-pause": short_pause,
     "long-pause": long_pause,
     "workers": workers,
