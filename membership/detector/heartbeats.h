@@ -72,6 +72,12 @@ public:
 
     // Those of these nodes that belong in another part. None while the choice is new.
     std::vector<NodeId> outside(std::span<const NodeId> nodes, Instant now);
+    // No link is left without a probe for more than two rounds.
+    bool answers(NodeId node, Instant now) const {
+        const auto found = peers_.find(node);
+        return map_.chooses() && found != peers_.end() && found->second.link.good() &&
+               found->second.answered_at > now - round() * 3;
+    }
     // Whether to follow a member in giving a node up. One that has just gone deaf gives healthy nodes up before any report
     // shows that.
     bool believes(NodeId sender, NodeId given_up) const;

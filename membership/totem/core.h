@@ -243,6 +243,7 @@ private:
     };
     std::map<NodeId, Seen> seen_;       // at most kNodesMax
     Instant join_sent_at_{};
+    bool has_spared_ = false;           // `consensus` has ended once in this GATHER
     Instant formed_at_{};               // of the present ring,
     bool gave_up_ = false;              // and whether nodes were given up for it
     bool settled_ = false;              // operational, and the token has been round since: so are all members

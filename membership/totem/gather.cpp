@@ -1,6 +1,7 @@
 // GATHER: who is there. Joins are exchanged until all that are not given up propose the same membership; then
 // the lowest of them makes the commit token.
 #include <algorithm>
+#include <utility>
 
 #include "libs/wire/join.h"
 #include "membership/totem/core.h"
@@ -24,7 +25,7 @@ void Core::enter_gather() {
     ++changes_;
     state_ = State::gather;
     discard_token_ = true;
-    originated_ = false;
+    originated_ = has_spared_ = false;
     rest_.on_ring_broken();
     proc_.add(config_.self);
     consensus_.clear();
@@ -131,6 +132,10 @@ NodeSet Core::given_up_after(NodeId from, bool leave, const NodeSet& all, const 
     const std::vector<NodeId> outside = news && !leave ? out_->outside({all.begin(), all.end()}) : std::vector<NodeId>();
     if (names_self || !contains(memb_, from) || contains(outside, from)) {
         for (const NodeId node : outside) given_up.add(node);
+        // Nodes from different rings that disagree about a dead one would wait for `consensus`, and give each other up.
+        if (!names_self && out_->answers(from))
+            for (const NodeId node : failed)
+                if (!contains(memb_, node) && !out_->answers(node)) given_up.add(node);
     } else {
         for (const NodeId node : failed)
             if (node == from || out_->believes(from, node)) given_up.add(node);
@@ -278,10 +283,16 @@ void Core::consensus_expired() {
         return restart(Timer::token, config_.token);
     }
     // Behind a dead link nobody agrees, and each end would give the other one up.
-    const std::vector<NodeId> outside = out_->outside(considered());
-    for (const NodeId node : proc_) {
-        if (outside.empty() ? !consensus_.contains(node) : contains(outside, node)) failed_.add(node);
+    std::vector<NodeId> given_up = out_->outside(considered());
+    if (given_up.empty()) {
+        // A member that answers probes may have agreed while this node was away, and now sends no joins because its commit token
+        // waits at a failed node. It speaks again when that node is given up, or the token is missed.
+        const bool spares = !std::exchange(has_spared_, true);
+        for (const NodeId node : considered())
+            if (!consensus_.contains(node) && !(spares && contains(memb_, node) && out_->answers(node))) given_up.push_back(node);
+        if (given_up.empty()) return restart(Timer::consensus, config_.consensus);
     }
+    for (const NodeId node : given_up) failed_.add(node);
     enter_gather();
 }
 

@@ -74,6 +74,8 @@ public:
     virtual std::vector<NodeId> outside(std::span<const NodeId>) { return {}; }
     // Whether to take over that one member has given up another.
     virtual bool believes(NodeId /*sender*/, NodeId /*given_up*/) { return true; }
+    // Whether that node is known to run, and to reach this one.
+    virtual bool answers(NodeId) { return false; }
     // This node has missed a frame for too long, and leaves the others.
     virtual void leaves_for_missing_frames() {}
 };

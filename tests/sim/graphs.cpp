@@ -36,6 +36,7 @@ public:
 
     Plan draw() {
         if (chance_.percent(8)) return back_as_t_ends();
+        if (chance_.percent(15)) return two_faults_within_t();
         Graph graph;
         plan_.nodes = number(3, 7);
         plan_.heavy = chance_.percent(15) ? number(1, plan_.nodes) : 0;
@@ -80,6 +81,45 @@ private:
         pass(timeout_us_ - chance_.between(0, 900'000));
         add(Act::start, gone.back());
         return finish();
+    }
+
+    // The second strikes while the ring waits for the first, and either may end just as `consensus` does.
+    Plan two_faults_within_t() {
+        plan_.nodes = number(5, 7);
+        const Ids order = shuffled(up_to(plan_.nodes));
+        keep(without(up_to(plan_.nodes), {order[0], order[1]}), now_us_);
+        pass(chance_.between(0, timeout_us_));
+        const std::int64_t t_ends_us = now_us_ + timeout_us_;
+        for (const NodeId node : {order[0], order[1]}) {
+            const std::int64_t began_us = now_us_;
+            const std::int64_t ends_us = std::max(
+                began_us + 1000, t_ends_us + (chance_.percent(50) ? -chance_.between(0, timeout_us_ / 4) : timeout_us_));
+            if (chance_.percent(50))
+                add(Act::pause, node).a = static_cast<std::uint64_t>(ends_us - began_us);
+            else
+                cut_off(node, node == order[0] ? order[1] : order[0], ends_us);
+            pass(chance_.between(0, timeout_us_ * 3 / 4));
+        }
+        now_us_ = t_ends_us + timeout_us_;
+        return finish();
+    }
+
+    // What goes to the node, and mostly what comes from it. Its link to the second failed node stays cut until the end:
+    // were that node reached by one other, the rest would have bad links, and Patience would not apply to them.
+    void cut_off(NodeId node, NodeId second, std::int64_t until_us) {
+        const bool both_ways = chance_.percent(70);
+        for (const NodeId other : without(up_to(plan_.nodes), {node})) {
+            for (const auto& [act, at_us] : {std::pair{Act::cut, now_us_}, {Act::mend, until_us}}) {
+                const auto change = [&](NodeId from, NodeId to) {
+                    Step& step = add(act, from);
+                    step.other = to;
+                    step.at_us = at_us;
+                };
+                if (act == Act::mend && other == second) continue;
+                change(other, node);
+                if (both_ways) change(node, other);
+            }
+        }
     }
 
     void begin(const Graph& graph, const Ids& running) {

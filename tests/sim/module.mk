@@ -41,4 +41,4 @@ endif
 TESTS += tests/sim/scenarios.sh tests/sim/seeds.sh
 cluster_tests += tests/sim/count.sh tests/sim/sim_mutants tests/sim/large.sh tests/sim/more_seeds.sh
 dist_check_SCRIPTS += tests/sim/count.sh tests/sim/scenarios.sh tests/sim/large.sh tests/sim/seeds.sh tests/sim/more_seeds.sh tests/sim/fresh_seeds.sh
-EXTRA_DIST += tests/sim/known tests/sim/scenarios tests/sim/large tests/sim/README.md tests/sim/fabric/README.md
+EXTRA_DIST += tests/sim/scenarios tests/sim/large tests/sim/README.md tests/sim/fabric/README.md

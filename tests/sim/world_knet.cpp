@@ -77,7 +77,10 @@ void World::reconfigure_knet(SimNode& n) {
 bool World::on_order(SimNode& n, const knet::Order& order) {
     if (mutator_ != nullptr && !mutator_->obeys(order)) return false;
     if (trace_ != 0) trace("node %u: knet: %s", n.id_, describe_order(order).c_str());
-    if (std::holds_alternative<knet::RenewLink>(order)) ++history_.figures.renewed;
+    if (std::holds_alternative<knet::RenewLink>(order)) {
+        ++history_.figures.renewed;
+        promises_.has_to_last({});  // That is a change of the links.
+    }
     const auto* const limit = std::get_if<knet::LimitPackets>(&order);
     if (limit == nullptr || limit->bytes == 0 || limit->bytes == plan_.link.knet_mtu) return true;
     ++history_.figures.limited;
