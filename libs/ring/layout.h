@@ -72,16 +72,14 @@ struct alignas(64) SegmentPage {
     Word quorum;
     // 0x240 membership, for a worker: bytes behind `numbered` beyond which it takes no request; 0: no bound
     Word admitted;
-    // 0x248 the quorum worker, for membership: the first word of quorum::Need
-    Word votes_needed;
+    Word votes_needed;  // 0x248 the same: the first word of quorum::Need
     // 0x250 the cpg worker, for membership: wire::Fencers
     Word fencers;
     // 0x258 membership, for the quorum worker: rings from this sequence on may not outlast a power cut yet; 0: it does not say
     Word unstored_from;
     // 0x260 a client, for its worker: events that it has taken, long before `tail` shows them; 0: it does not say
     Word events_taken;
-    // 0x268 the quorum worker, for membership: the second word of quorum::Need
-    Word also_needed;
+    Word also_needed;  // 0x268 the quorum worker, for membership: the second word of quorum::Need
     unsigned char rest[kPage - 0x270];
 };
 static_assert(sizeof(SegmentPage) == kPage);
