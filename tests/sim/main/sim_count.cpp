@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
-#include <format>
 #include <string>
 #include <vector>
 
@@ -154,9 +153,9 @@ int main(int argc, char** argv) {
         if (const auto at = std::ranges::find(words, name); at != words.end() && at + 1 != words.end())
             *number = std::max<std::uint64_t>(std::strtoull(at[1].c_str(), nullptr, 10), 1);
 
-    std::string table =
+    std::puts(
         "| Cluster | Graphs | Never settles | A quorum reaches each other | Of those: no quorum in the end | Quorum lost "
-        "on the way | Longest, in T |\n";
+        "on the way | Longest, in T |");
     bool failed = false;
     const std::vector<Row> all = rows();
     for (std::size_t i = 0; i < all.size(); ++i) {
@@ -165,9 +164,8 @@ int main(int argc, char** argv) {
         std::uint64_t played = i << 32;
         for (const Group& group : all[i].groups) count(group, i < kPromisedRows, options, played, tally);
         failed |= tally.broken != 0 || (i < kPromisedRows && tally.unsettled + tally.no_quorum + tally.lost != 0);
-        table += std::format("| {} | {} | {} | {} | {} | {} | {:.2f} |\n", all[i].name, tally.graphs, tally.unsettled,
-                             tally.owed, tally.no_quorum, tally.lost, tally.longest);
+        std::printf("| %s | %u | %u | %u | %u | %u | %.2f |\n", all[i].name, tally.graphs, tally.unsettled, tally.owed,
+                    tally.no_quorum, tally.lost, tally.longest);
     }
-    std::fputs(table.c_str(), stdout);
     return failed ? 1 : 0;
 }
