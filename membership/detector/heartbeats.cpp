@@ -413,11 +413,14 @@ std::vector<NodeId> Heartbeats::outside(std::span<const NodeId> nodes, Instant n
     schedule();
     std::vector<NodeId> found;
     if (!map_.has_lasted(now - round() * kRoundsToAgree)) return found;
-    for (const NodeId node : nodes)
-        if (const auto peer = peers_.find(node); peer != peers_.end()
-                                                     ? map_.is_outside(node, peer->second)
-                                                     : map_.chooses() && node != config_.self && !may_hear(node))
-            found.push_back(node);
+    for (const NodeId node : nodes) {
+        const auto known = peers_.find(node);
+        if (known == peers_.end()) {
+            if (map_.chooses() && node != config_.self && !may_hear(node)) found.push_back(node);
+            continue;
+        }
+        if (map_.is_outside(node, known->second)) found.push_back(node);
+    }
     return found;
 }
 
@@ -432,6 +435,9 @@ bool Heartbeats::has_to_part(Instant now) const {
     return std::ranges::any_of(peers_, [&](const auto& each) {
         const Peer& peer = each.second;
         if (!need_.has_quorum) return peer.outside_since <= now - config_.timeout / 2;
+        // A poor link that the quorum needs leaves the reports after an outage of half of T. It gets the whole T too.
+        const Instant unusable = peer.link.unusable_since();
+        if (unusable <= now - config_.timeout / 2 && unusable > now - config_.timeout) return false;
         return peer.outside_since <= now - round() * kRoundsToAgree && peer.link.failing() &&
                peer.link.bad_since() <= now - config_.timeout;
     });

@@ -61,9 +61,12 @@ void Node::on_heartbeat(ByteView frame) {
     if (heartbeats_.proves_rollback(*beat)) return on_rollback(beat->highest_probe);
     if (!heartbeats_.on_heartbeat(*beat, now_)) return;
     const NodeId from = beat->header.nodeid;
-    if (!heartbeats_.peers().at(from).considered()) {
+    const detector::Peer& peer = heartbeats_.peers().at(from);
+    // A node that is joining still names the reason for which it left, and two rings name different parts for a moment.
+    const bool is_joining = !peer.member && peer.chooses() && !peer.report.closed;
+    if (!peer.considered()) {
         if (may_merge(from)) totem_.invite(from, now_, *this);
-    } else if (beat->departure != wire::Departure::none && !heartbeats_.merge_policy().may_merge(from)) {
+    } else if (beat->departure != wire::Departure::none && !is_joining && !heartbeats_.merge_policy().may_merge(from)) {
         totem_.give_up({&from, 1}, now_, *this);  // its last join may have been lost, and the ring would wait for it
     }
 }
