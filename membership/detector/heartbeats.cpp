@@ -55,7 +55,7 @@ void Heartbeats::takes_part(NodeId node, bool heartbeats) {
 void Heartbeats::on_votes_needed(const quorum::Need& need) {
     if (need == need_) return;
     need_ = need;
-    device_refuses_ &= need.device != quorum::Need::Device::votes;
+    if (need.device == quorum::Need::Device::votes) device_refused_until_ = {};
     follow_links_soon();
 }
 
@@ -373,7 +373,8 @@ void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
 // The witness gets sixteen requests in T, and is missed after half of them, as a link is.
 wire::LinkReport::Content Heartbeats::own_report(Instant now) const {
     const bool witness = config_.rule.has_witness();
-    const bool reached = witness ? leases_.witness().heard_until() - config_.timeout / 2 > now : !device_refuses_;
+    const bool reached =
+        witness ? leases_.witness().heard_until() - config_.timeout / 2 > now : device_refused_until_ <= now;
     return {.votes = config_.votes,
             .quorate = need_.has_quorum,
             .needed = need_.threshold,
@@ -395,10 +396,11 @@ Duration Heartbeats::shortest_timeout() const {
 void Heartbeats::follow_links(Instant now) {
     followed_at_ = now;
     follow_due_ = kNever;
-    // A node that is left out gets no vote anyway, so it learns nothing of its own way to the device.
-    if (const std::vector<NodeId>& best = map_.choice().best;
-        need_.device == quorum::Need::Device::refuses && best.size() > 1)
-        device_refuses_ |= leases_.counted() && leases_.members() == best;
+    // A node that is left out gets no vote anyway, so it learns nothing of its own way to the device. What it has learned
+    // before ends, or no part with it would be tried when the server is back.
+    const std::vector<NodeId>& best = map_.choice().best;
+    if (need_.device == quorum::Need::Device::refuses && best.size() > 1 && leases_.counted() && leases_.members() == best)
+        device_refused_until_ = now + config_.timeout + config_.rule.device_sync_timeout;
     map_.update({own_report(now), closed(), ring_works_, shortest_timeout(), round()}, peers_, now);
 }
 
@@ -413,6 +415,11 @@ std::vector<NodeId> Heartbeats::outside(std::span<const NodeId> nodes, Instant n
     schedule();
     std::vector<NodeId> found;
     if (!map_.has_lasted(now - round() * kRoundsToAgree)) return found;
+    // The ring that is forming cannot take a node back that it has given up, so no other member makes way for that one.
+    const auto was_given_up = [&](const auto& each) {
+        return each.second.in_part && !each.second.considered() && each.second.lost_at > now - config_.timeout;
+    };
+    if (need_.has_quorum && !leases_.counted() && std::ranges::any_of(peers_, was_given_up)) return found;
     for (const NodeId node : nodes) {
         const auto known = peers_.find(node);
         if (known == peers_.end()) {

@@ -72,12 +72,8 @@ public:
 
     // Those of these nodes that belong in another part. None while the choice is new.
     std::vector<NodeId> outside(std::span<const NodeId> nodes, Instant now);
-    // No link is left without a probe for more than two rounds.
-    bool answers(NodeId node, Instant now) const {
-        const auto found = peers_.find(node);
-        return map_.chooses() && found != peers_.end() && found->second.link.good() &&
-               found->second.answered_at > now - round() * 3;
-    }
+    // By lost probes and not by time, so that a pause of this node is held against nobody.
+    bool answers(NodeId node) const { return map_.chooses() && peers_.contains(node) && peers_.at(node).link.good(); }
     // Whether to follow a member in giving a node up. One that has just gone deaf gives healthy nodes up before any report
     // shows that.
     bool believes(NodeId sender, NodeId given_up) const;
@@ -141,7 +137,7 @@ private:
     Peers peers_;
     LinkMap map_;
     quorum::Need need_;
-    bool device_refuses_ = false;  // the last time that its vote could have counted
+    Instant device_refused_until_;  // Its vote would have counted, and the quorum device has not given it.
     bool ring_works_ = false;
     Instant followed_at_, follow_due_;
     Instant closed_until_;  // to merges; zero: open

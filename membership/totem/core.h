@@ -143,10 +143,10 @@ private:
     // gather.cpp
     void enter_gather();
     void on_join(ByteView frame);
-    void process_join(NodeId from, bool leave, const NodeSet& proc, const NodeSet& failed);
+    void process_join(NodeId from, bool leave, bool is_ahead, const NodeSet& proc, const NodeSet& failed);
     bool may_merge(NodeId node) const;
     void give_up_all();
-    NodeSet given_up_after(NodeId from, bool leave, const NodeSet& all, const NodeSet& failed);
+    NodeSet given_up_after(NodeId from, bool leave, bool is_ahead, const NodeSet& all, const NodeSet& failed);
     void send_join();
     void send_leave(std::uint64_t ring_seq);
     bool plausible(std::uint64_t ring_seq) const;

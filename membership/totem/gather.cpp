@@ -124,7 +124,7 @@ void Core::give_up_all() {
 
 // The failed set after a join that names `all` with this node's. Members take over whom another has given up. But a node in
 // another part speaks only for itself, and shows that the parts are forming their rings.
-NodeSet Core::given_up_after(NodeId from, bool leave, const NodeSet& all, const NodeSet& failed) {
+NodeSet Core::given_up_after(NodeId from, bool leave, bool is_ahead, const NodeSet& all, const NodeSet& failed) {
     NodeSet given_up = failed_;
     const bool names_self = failed.contains(config_.self);
     if (names_self || leave) given_up.add(from);
@@ -137,8 +137,11 @@ NodeSet Core::given_up_after(NodeId from, bool leave, const NodeSet& all, const 
             for (const NodeId node : failed)
                 if (!contains(memb_, node) && !out_->answers(node)) given_up.add(node);
     } else {
-        for (const NodeId node : failed)
-            if (node == from || out_->believes(from, node)) given_up.add(node);
+        // A member that has been in a later ring may be passing on what strangers there have decided.
+        for (const NodeId node : failed) {
+            const bool stays = is_ahead && contains(memb_, node) && out_->answers(node) && !contains(outside, node);
+            if (node == from || (!stays && out_->believes(from, node))) given_up.add(node);
+        }
     }
     return given_up;
 }
@@ -230,11 +233,11 @@ void Core::on_join(ByteView frame) {
     if (join->leave()) out_->peer_leaves(from);
     const State before = state_;
     const std::uint64_t changes = changes_;
-    process_join(from, join->leave(), proc, failed);
+    process_join(from, join->leave(), join->ring_seq > ring_.seq, proc, failed);
     if ((before == State::commit || before == State::recovery) && changes_ == changes) enter_gather();
 }
 
-void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const NodeSet& failed) {
+void Core::process_join(NodeId from, bool leave, bool is_ahead, const NodeSet& proc, const NodeSet& failed) {
     if (proc_.same_as(proc) && failed_.same_as(failed)) {
         if (!leave) consensus_.add(from);
         if (state_ == State::gather && agreed()) {
@@ -255,7 +258,7 @@ void Core::process_join(NodeId from, bool leave, const NodeSet& proc, const Node
             ++counters_.dropped_malformed;  // more than kNodesMax nodes between us
             return;
         }
-        const NodeSet given_up = given_up_after(from, leave, all, failed);
+        const NodeSet given_up = given_up_after(from, leave, is_ahead, all, failed);
         // A failed list may have been ignored. Answering it with a new join although nothing changed would make two such
         // nodes answer each other for ever, each join doubled by every listener.
         const bool news = !proc_.same_as(all) || !failed_.same_as(given_up);
