@@ -401,7 +401,8 @@ void Heartbeats::follow_links(Instant now) {
     const std::vector<NodeId>& best = map_.choice().best;
     if (need_.device == quorum::Need::Device::refuses && best.size() > 1 && leases_.counted() && leases_.members() == best)
         device_refused_until_ = now + config_.timeout + config_.rule.device_sync_timeout;
-    map_.update({own_report(now), closed(), ring_works_, shortest_timeout(), round()}, peers_, now);
+    map_.update({own_report(now), closed(), ring_works_, shortest_timeout(), round(), config_.rule.has_device()}, peers_,
+                now);
 }
 
 // One search serves for all the news of a moment. That moment grows with the cluster, as the search and the news do.
