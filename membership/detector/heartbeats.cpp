@@ -397,9 +397,12 @@ void Heartbeats::follow_links(Instant now) {
     followed_at_ = now;
     follow_due_ = kNever;
     // A node that is left out gets no vote anyway, so it learns nothing of its own way to the device. What it has learned
-    // before ends, or no part with it would be tried when the server is back.
+    // before ends while nobody is quorate, or no part with it would be tried when the server is back.
     const std::vector<NodeId>& best = map_.choice().best;
-    if (need_.device == quorum::Need::Device::refuses && best.size() > 1 && leases_.counted() && leases_.members() == best)
+    const bool refused =
+        need_.device == quorum::Need::Device::refuses && best.size() > 1 && leases_.counted() && leases_.members() == best;
+    const auto is_at_work = [](const auto& each) { return each.second.at_work(); };
+    if (refused || (device_refused_until_ > now && std::ranges::any_of(peers_, is_at_work)))
         device_refused_until_ = now + config_.timeout + config_.rule.device_sync_timeout;
     map_.update({own_report(now), closed(), ring_works_, shortest_timeout(), round(), config_.rule.has_device()}, peers_,
                 now);
@@ -430,6 +433,13 @@ std::vector<NodeId> Heartbeats::outside(std::span<const NodeId> nodes, Instant n
         if (map_.is_outside(node, known->second)) found.push_back(node);
     }
     return found;
+}
+
+bool Heartbeats::answers(NodeId node, Instant now) const {
+    const auto found = peers_.find(node);
+    if (!map_.chooses() || found == peers_.end()) return false;
+    const Peer& peer = found->second;
+    return peer.link.good() && !(peer.member && peer.session_since > now - config_.timeout);
 }
 
 bool Heartbeats::believes(NodeId sender, NodeId given_up) const {

@@ -73,7 +73,8 @@ public:
     // Those of these nodes that belong in another part. None while the choice is new.
     std::vector<NodeId> outside(std::span<const NodeId> nodes, Instant now);
     // By lost probes and not by time, so that a pause of this node is held against nobody.
-    bool answers(NodeId node) const { return map_.chooses() && peers_.contains(node) && peers_.at(node).link.good(); }
+    // A member that has just restarted is in a ring of its own.
+    bool answers(NodeId node, Instant now) const;
     // Whether to follow a member in giving a node up. One that has just gone deaf gives healthy nodes up before any report
     // shows that.
     bool believes(NodeId sender, NodeId given_up) const;

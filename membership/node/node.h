@@ -196,7 +196,7 @@ private:
     bool may_merge(NodeId node) override;
     bool may_interrupt_sync(NodeId node) override { return held_.may_interrupt(node, now_); }
     std::vector<NodeId> outside(std::span<const NodeId> nodes) override;
-    bool answers(NodeId node) override { return heartbeats_.answers(node); }
+    bool answers(NodeId node) override { return heartbeats_.answers(node, now_); }
     bool believes(NodeId sender, NodeId given_up) override { return heartbeats_.believes(sender, given_up); }
     void leaves_for_missing_frames() override;
     void lease_table(const wire::LeaseTable& table) override;

@@ -114,9 +114,7 @@ void Node::leaves_for_missing_frames() {
     if (!counted && !heartbeats_.closed()) {
         heartbeats_.stay_alone(now_ + config_.timeout());
         // A device's server may choose this node for a moment, before the others have agreed on their ring.
-        std::vector<NodeId> others = totem_.live_members();
-        std::erase(others, config_.totem.self);
-        sick_ = config_.rule.is_majority(others);
+        sick_ = totem_.live_members().size() > 2;
     }
     depart(wire::Departure::missing_frames);
 }
