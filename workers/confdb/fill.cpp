@@ -84,6 +84,8 @@ ValueMap derived_keys(const config::Snapshot& snapshot) {
     for (std::size_t i = 0; i < totem.nodes.size(); ++i)
         if (totem.nodes[i].id != 0) complete("nodelist.node." + std::to_string(i) + ".nodeid", Value::u32(totem.nodes[i].id));
     complete("resources.watchdog_timeout", Value::u32("resources.watchdog_timeout"_key.by_default()));
+    for (const auto& period : {"resources.system.load_15min.poll_period"_key, "resources.system.memory_used.poll_period"_key})
+        complete(period.path(), Value::u64(ms(snapshot.value(period))));
     if (totem.transport == config::Transport::udp) {
         complete("totem.interface.0.mcastaddr", Value::text(totem.link0.group));
         complete("totem.interface.0.mcastport", Value::u16(totem.link0.port));
