@@ -131,7 +131,6 @@ void fill(Store& store, const config::Snapshot& snapshot, NodeId self) {
         const std::string base = std::string(period.section) + ".";
         store.set(base + "current", period.section.ends_with("load_15min") ? Value::f64(0) : Value::i32(0));
         store.set(base + "last_updated", Value::u64(0));
-        store.set(base + "poll_period", Value::u64(ms(snapshot.value(period))));
         store.set(base + "state", Value::text("stopped"));
     }
     // motet-quorum publishes it too, but a moment after the first clients have come, and corosync-quorumtool gives up without it.
