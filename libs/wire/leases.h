@@ -33,8 +33,10 @@ struct LeaseTable {
     // are no quorum. It is 0 again when the disk has taken a write.
     std::uint64_t disk_doubted_since = 0;
     std::vector<NodeId> stopped = {};  // these have stopped in order, and have not been in a ring with this node since
+    // The sequence of the node's last ring before it stopped in order, if it has had no vote since that could count.
+    std::uint64_t stopped_in = 0;
 
-    MOTET_FIELDS(epoch, ringless, entries, pending, outside, device, bad_links, disk_doubted_since, stopped)
+    MOTET_FIELDS(epoch, ringless, entries, pending, outside, device, bad_links, disk_doubted_since, stopped, stopped_in)
     bool is_valid() const {
         return std::max({entries.size(), pending.size(), bad_links.size(), stopped.size()}) <= kNodesMax;
     }

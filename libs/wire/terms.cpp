@@ -50,6 +50,7 @@ void write_statement(Writer& out, const Statement& statement) {
     out.u64(statement.counted_ring);
     out.u8(statement.heard ? 1 : 0);
     if (statement.heard) write_file_rule(out, *statement.heard);
+    if (statement.preferred != 0) out.u32(statement.preferred);
 }
 
 bool read_statement(Reader& in, Statement& statement) {
@@ -60,7 +61,9 @@ bool read_statement(Reader& in, Statement& statement) {
     if (!read_file_rule(in, statement.file) || !read_files(in, statement.binding)) return false;
     statement.members = in.u32();
     statement.counted_ring = in.u64();
-    return in.u8() == 0 ? in.ok() : read_file_rule(in, statement.heard.emplace());
+    if (in.u8() != 0 && !read_file_rule(in, statement.heard.emplace())) return false;
+    if (in.remaining() != 0) statement.preferred = in.u32();
+    return in.ok();
 }
 
 }  // namespace

@@ -36,9 +36,10 @@ struct Statement {
     std::uint32_t members = 0;       // of that ring
     std::uint64_t counted_ring = 0;  // the sequence of its last quorate ring, as Voting::quorate_ring() has it
     std::optional<FileRule> heard;   // of a quorate ring outside; it is in force for all members from here on
+    NodeId preferred = 0;            // The half with this node wins a tie after that ring. 0: the sender does not know.
 
     // This list is for a saved state. The wire has a layout of its own, which is in terms.cpp.
-    MOTET_FIELDS(serial, quorate, terms, file, binding, members, counted_ring, heard)
+    MOTET_FIELDS(serial, quorate, terms, file, binding, members, counted_ring, heard, preferred)
     bool is_valid() const { return binding.size() <= kBindingFilesMax; }
 };
 

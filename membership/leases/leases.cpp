@@ -304,12 +304,13 @@ Wait Leases::wait(bool inherited) const {
     return last;
 }
 
-// A new process has quorum only with a majority, or with a device. Its first ring, of itself alone, must not wait, since
-// its start would: there it is the device's vote that waits.
+// A new process has quorum only with a majority, with a device, or in a tie beside a member that has kept running. Its
+// first ring, of itself alone, must not wait, since its start would: there it is the device's vote that waits.
 bool Leases::minds_inherited() const {
-    if (majority_ || !has_device()) return majority_;
+    const quorum::Rule& rule = config_.rule;
+    if (majority_ || !(has_device() || rule.tie_breaker != 0)) return majority_;
     const std::vector<NodeId> nodes = members();
-    return nodes.size() > 1 && config_.rule.is_quorum(nodes, true);
+    return nodes.size() > 1 && (has_device() ? rule.is_quorum(nodes, true) : rule.votes_of(nodes) * 2 == rule.node_votes());
 }
 
 Wait Leases::device_wait() const {

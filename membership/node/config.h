@@ -20,6 +20,7 @@ struct Config {
     leases::WitnessChoice::Choice witness_choice;  // as an earlier process has stored it for this witness
     NodeId preferred = 0;                          // its half wins at the witness; 0: that with the lowest id
     std::map<NodeId, Instant> granted;  // until when earlier processes of this node have granted leases, or may have
+    std::uint64_t stopped_in = 0;       // the sequence of its last ring, if the last process has ended in order
     std::uint64_t config_version = 0;   // totem.config_version, 0: absent
     bool outdated_stays = true;         // false: the node is stopped when its first ring with others has a higher version
     ServiceSet further = 0;             // ids besides Corosync's that take part in synchronisation

@@ -315,6 +315,7 @@ void Node::transitional(RingId ring, std::span<const NodeId> members, std::span<
 void Node::regular(RingId ring, std::span<const NodeId> members, std::span<const NodeId> joined) {
     note({Event::Kind::regular, ring, {members.begin(), members.end()}, {}, {joined.begin(), joined.end()}});
     if (members.size() > 1) first_ = false;
+    config_.stopped_in = 0;  // A later quorum worker would not know what the node has voted for from here on.
     if (is<Withdrawn>()) state_ = Member();
     // Members that are a quorum by themselves are about to count it, and must not be reset meanwhile.
     if (lost_members_ && !(config_.rule.is_majority(members) && config_.rule.is_quorum(members, false))) doubt_disk();
@@ -374,6 +375,12 @@ void Node::release_step() {
 }
 
 bool Node::waits_for_others() const { return totem_.state() != totem::State::operational || held_.wait(now_).until > now_; }
+
+// For a worker, and so for a quorum device, or for the witness.
+bool Node::waits_by_right() const {
+    if (totem_.state() != totem::State::operational) return false;
+    return awaited().service != kNobody || wait(now_).reason == Wait::For::witness;
+}
 
 Node::Awaited Node::awaited() const {
     const std::uint32_t service = held_by();
@@ -446,6 +453,7 @@ void Node::after_step(Instant now) {
     follow_totem();
     if (rolled_back()) begin_session();
     release_step();
+    if (stale_view_.is_stale()) stale_view_.pass(waits_by_right(), now);
     // Carrying one out may add another (a done step sends its barrier). What finds no room stays in front, in order.
     while (!deferred_.empty()) {
         Deferred& d = deferred_.front();

@@ -172,7 +172,7 @@ void Node::follow_totem() {
     if (leases_.set_counted(counted) && counted && leases_.quorate()) heartbeats_.tell_non_members();
     if (std::exchange(followed_, totem_.changes()) == totem_.changes()) return;
     const std::vector<NodeId> live = totem_.live_members();
-    stale_view_.on_change(live, totem_.state() != totem::State::operational, totem_.missed_for(), now_);
+    stale_view_.on_change(live, now_);
     if (without_leases()) return;
     const std::vector<NodeId> considered = totem_.considered();
     left_out_ &= live.size() == 1;
@@ -235,6 +235,7 @@ void Node::lease_table(const wire::LeaseTable& leases) {
     wire::LeaseTable table = leases;
     table.outside = gossip_.ring_outside(heartbeats_.peers());
     table.disk_doubted_since = under_sbd_ ? disk_doubted_since_ : 0;
+    table.stopped_in = config_.stopped_in;
     table.bad_links = heartbeats_.kept_out_by(now_);
     // The device's server chooses this node if a member of the chosen part has lost the device, and does not know that yet.
     // Quorate alone, it would fence the healthy nodes with which it is about to form a ring.

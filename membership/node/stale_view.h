@@ -2,6 +2,7 @@
 #pragma once
 #include <algorithm>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "libs/base/ids.h"
@@ -18,28 +19,28 @@ public:
         gone_.clear();
     }
 
-    // Totem has changed its state. `live`: the members of its ring, or of the one that it forms. A ring that stands may
-    // rightly wait long for its count, so of that time only `missed_for` counts, in which this node has missed a frame.
-    // Each further loss takes a time of its own, but a node that comes and goes is lost only once.
-    void on_change(std::span<const NodeId> live, bool forming, Duration missed_for, Instant now) {
-        before_ = in_vain_for(now) + (forming && forming_since_ == kNever ? missed_for : Duration{});
+    // `live`: the members of Totem's ring, or of the one that it forms. Each further loss takes a time of its own, but a
+    // node that comes and goes is lost only once.
+    void on_change(std::span<const NodeId> live, Instant now) {
         for (const NodeId node : counted_) {
             if (std::ranges::contains(live, node) || std::ranges::contains(gone_, node)) continue;
             gone_.push_back(node);
-            before_ = {};
+            since_ = now;
         }
-        forming_since_ = forming ? now : kNever;
     }
 
-    Duration in_vain_for(Instant now) const {
-        if (gone_.empty()) return {};
-        return forming_since_ == kNever ? before_ : before_ + (now - forming_since_);
+    bool is_stale() const { return !gone_.empty(); }
+    // After each step while the view is stale. `excused`: the ring waits for something that has a limit of its own.
+    void pass(bool excused, Instant now) {
+        if (std::exchange(excused_, excused)) since_ = std::min(now, since_ + (now - passed_at_));
+        passed_at_ = now;
     }
+    Duration in_vain_for(Instant now) const { return is_stale() ? (excused_ ? passed_at_ : now) - since_ : Duration{}; }
 
 private:
     std::vector<NodeId> formed_, counted_, gone_;
-    Duration before_;
-    Instant forming_since_ = kNever;
+    Instant since_, passed_at_;
+    bool excused_ = false;
 };
 
 }  // namespace motet::node

@@ -128,6 +128,7 @@ Process::Ended Process::start(control::Message& message) {
     if (::getrandom(&config.session, sizeof config.session, 0) != sizeof config.session)
         return {3, std::string("the kernel gives no random number: ") + std::strerror(errno)};
     config.session |= 1;
+    config.stopped_in = ring_file_->stopped_in();
     config.witness_choice = witness_.stored_choice(settings_);
     const Duration longest = quorum::binding(std::max(timeout, ring_file_->stored_lease()));
     for (const NodeId node : config.totem.nodes)

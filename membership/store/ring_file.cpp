@@ -10,6 +10,7 @@
 #include <cstring>
 #include <mutex>
 #include <thread>
+#include <tuple>
 
 #include "libs/base/unique_fd.h"
 
@@ -45,7 +46,7 @@ struct RingFile::Writer {
         }
     }
 
-    UniqueFd file, lease_file;
+    UniqueFd file, lease_file, stopped_file;
     std::atomic<std::uint64_t> stored = 0;
     std::atomic<int> failure = 0;
     std::mutex mutex;
@@ -73,6 +74,12 @@ Result<RingFile> RingFile::open(const std::string& state_dir, NodeId self) {
         return error("%s: holds an impossible ring sequence; remove the file if no cluster remembers this node",
                      path.c_str());
     RingFile file(path, writer, seq);
+    // Every process raises the sequence before its first ring, so the two are equal only if none has made a ring since.
+    // Without this file each start is as after a crash.
+    const std::string stopped = state_dir + "/stopped_" + std::to_string(self);
+    writer->stopped_file = UniqueFd(::open(stopped.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600));
+    if (std::uint64_t last = 0; ::pread(writer->stopped_file.get(), &last, sizeof last, 0) == sizeof last && last == seq)
+        file.stopped_in_ = last;
     writer->wanted = file.reserve_.wanted();
     writer->write(writer->wanted);
     file.reserve_.on_stored(writer->stored);
@@ -90,8 +97,9 @@ RingFile::~RingFile() {
     writer_->ended = true;
     writer_->changed.notify_one();
     const std::uint64_t reached = reserve_.reached();
-    if (writer_->wanted <= writer_->stored) [[maybe_unused]]
-        const ssize_t written = ::pwrite(writer_->file.get(), &reached, sizeof reached, 0);
+    if (writer_->wanted > writer_->stored) return;
+    for (const UniqueFd* to : {&writer_->file, &writer_->stopped_file})
+        std::ignore = ::pwrite(to->get(), &reached, sizeof reached, 0);
 }
 
 void RingFile::start_writer() {

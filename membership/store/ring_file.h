@@ -3,7 +3,7 @@
 // store 8 bytes, so while the ring runs only a thread of its own touches the file.
 //
 // Beside it, <state_dir>/lease_<nodeid> has the length of the longest lease that the node may have granted: milliseconds,
-// in the same form.
+// in the same form. <state_dir>/stopped_<nodeid> repeats the sequence that an orderly end has left in the first file.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -31,6 +31,8 @@ public:
 
     void start_writer();
     std::uint64_t loaded() const { return reserve_.first(); }
+    // The sequence of the node's last ring if its last process has ended in order, or else 0.
+    std::uint64_t stopped_in() const { return stopped_in_; }
     std::uint64_t choose(std::uint64_t least) { return reserve().choose(least); }
     // Never waits. False: the disk is too far behind for such a ring.
     bool store(std::uint64_t seq);
@@ -56,7 +58,7 @@ private:
     std::string path_;
     std::shared_ptr<Writer> writer_;
     node::RingReserve reserve_;
-    std::uint64_t probe_ = 0;
+    std::uint64_t stopped_in_ = 0, probe_ = 0;
 };
 
 }  // namespace motet

@@ -62,7 +62,6 @@ public:
     std::vector<NodeId> considered() const;
     std::uint64_t changes() const { return changes_; }
     std::uint64_t stalls() const { return stalls_; }
-    Duration missed_for() const { return missed_for_; }
     bool waiting_for_sync() const { return wta_receive_; }
     const Counters& counters() const { return counters_; }
     bool motet_ring() const { return motet_ring_; }
@@ -268,7 +267,6 @@ private:
     std::uint32_t last_aru_ = 0, aru_count_ = 0;
     Instant aru_moved_at_{};            // the last visit at which the ring was not waiting for a frame
     std::uint32_t own_aru_ = 0;         // `my_aru_` at the last visit
-    Duration missed_for_;
     Instant own_aru_moved_at_{};        // the last visit at which this node was not waiting for one
     Flow flow_;
     Congestion congestion_;

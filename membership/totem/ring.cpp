@@ -196,7 +196,6 @@ bool Core::fails_to_receive(const wire::Token& token, std::uint32_t aru_before) 
     const bool rested = rest_.is_idle() && now_ - aru_moved_at_ > kStalledHold * config_.fail_recv_const;
     const bool counted_out = (aru_count_ > config_.fail_recv_const || rested) && token.aru_addr == config_.self;
     const bool forming = state_ == State::recovery || wta_receive_;
-    missed_for_ = now_ - own_aru_moved_at_;
     if (!forming && !counted_out) return false;
     if (now_ - (forming ? own_aru_moved_at_ : aru_moved_at_) < config_.token + config_.consensus) return false;
     out_->leaves_for_missing_frames();

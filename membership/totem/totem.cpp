@@ -269,7 +269,6 @@ std::vector<NodeId> Totem::live_members() const { return core_->live_members(); 
 std::vector<NodeId> Totem::considered() const { return core_->considered(); }
 std::uint64_t Totem::changes() const { return core_->changes(); }
 std::uint64_t Totem::stalls() const { return core_->stalls(); }
-Duration Totem::missed_for() const { return core_->missed_for(); }
 bool Totem::waiting_for_sync() const { return core_->waiting_for_sync(); }
 const Counters& Totem::counters() const { return core_->counters(); }
 bool Totem::motet_ring() const { return core_->motet_ring(); }

@@ -117,8 +117,6 @@ public:
     std::uint64_t changes() const;
     // Runs of kStallVisits visits in which a frame was asked for in vain.
     std::uint64_t stalls() const;
-    // For how long this node had been waiting for a frame at the token's last visit.
-    Duration missed_for() const;
     bool waiting_for_sync() const;
     // The token is on its way and will come by itself: a submission can wait for it. False on an idle or forming ring.
     bool token_rotates() const;

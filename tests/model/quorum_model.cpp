@@ -61,11 +61,12 @@ struct Node {
     Mask leases_ended = 0;      // those that have since been in a quorate ring without this node
     unsigned named = 0;         // nodes with the same number name the same last quorate ring
     bool partly = false;        // which not all of its members counted, or a ring was given up since
+    bool counted = false;       // it has counted the ring that it is in
     bool breaking = false;      // its ring delivers nothing more
     Voting votes;
 };
 
-enum class Kind : std::uint8_t { start, crash, leave, form, announce, begin, count_some, window, window_for_some };
+enum class Kind : std::uint8_t { start, crash, restart, leave, form, announce, begin, count_some, window, window_for_some };
 struct Action {
     Kind kind;
     Mask nodes = 0;
@@ -81,7 +82,7 @@ std::string text(Mask nodes) {
 }
 
 std::string text(const Action& a) {
-    static const char* const names[] = {"start", "crash", "leave", "ring", "ring given up before its votes", "ring given up half way", "ring counted", "window passes", "window passes"};
+    static const char* const names[] = {"start", "crash", "orderly restart", "leave", "ring", "ring given up before its votes", "ring given up half way", "ring counted", "window passes", "window passes"};
     return std::string(names[static_cast<int>(a.kind)]) + " " + text(a.nodes) + (a.some != 0 ? " by " + text(a.some) + " only" : "") + (a.grant ? " with the device's vote" : "");
 }
 
@@ -99,6 +100,7 @@ public:
         s.wait_for_all = c.wait_for_all || (c.some_wait && i % 2 == 0);
         s.last_man_standing = c.last_man;
         s.auto_tie_breaker = c.tie_breaker;
+        if (c.tie_breaker && s.expected_votes % 2 == 0) s.tie_breaker = 1;   // Only its presence matters to a count.
         s.preference = c.tie;
         s.preferred_nodes = c.list;
         s.allow_downscale = s.expected_votes_tracking = c.downscale;
@@ -150,6 +152,7 @@ public:
         for (unsigned i = 0; i < size(); ++i) {
             list.push_back({Kind::start, 1u << i});
             if (nodes_[i].up) list.push_back({Kind::crash, 1u << i});
+            if (nodes_[i].up && c_->tie_breaker) list.push_back({Kind::restart, 1u << i});
             if (nodes_[i].up && c_->downscale) list.push_back({Kind::leave, 1u << i});
         }
         const Mask running = up();
@@ -179,7 +182,7 @@ public:
         return list;
     }
 
-    void take(const Action& a) {
+    void take(const Action& a, unsigned stopped_in = 0) {
         Mask gains = 0;
         for_each(all(), [&](unsigned i) { gains |= quorate(i) ? 0 : 1u << i; });
         switch (a.kind) {
@@ -188,9 +191,18 @@ public:
                     nodes_[i] = Node{};
                     nodes_[i].up = true;
                     nodes_[i].votes = Voting(i + 1, rule(*c_, size(), i));
+                    nodes_[i].named = stopped_in;
+                    nodes_[i].votes.stopped_in(stopped_in != 0 ? 1 : 0);
                 });
                 break;
             case Kind::crash: for_each(a.nodes, [&](unsigned i) { nodes_[i] = Node{}; }); break;
+            case Kind::restart:   // It names its last ring, whether or not it has counted that one itself.
+                for_each(a.nodes, [&](unsigned i) {
+                    unsigned named = 0;
+                    for_each(sharing(i), [&](unsigned k) { named = quorate(k) && nodes_[k].counted ? nodes_[k].named : named; });
+                    take({Kind::start, 1u << i}, named);
+                });
+                break;
             case Kind::leave:
                 for_each(a.nodes, [&](unsigned i) {
                     Sent out;
@@ -255,7 +267,7 @@ public:
         for (const Node& n : nodes_) {
             scratch.push_back(n.up);
             if (!n.up) continue;
-            scratch.push_back(static_cast<std::uint8_t>(n.seen_all | n.partly << 1 | n.breaking << 2));
+            scratch.push_back(static_cast<std::uint8_t>(n.seen_all | n.partly << 1 | n.breaking << 2 | n.counted << 3));
             scratch.push_back(static_cast<std::uint8_t>(n.ring | n.named << 4));
             scratch.push_back(static_cast<std::uint8_t>(n.reported));
             scratch.push_back(static_cast<std::uint8_t>(n.leases_ended));
@@ -326,10 +338,13 @@ private:
             nodes_[i].ring = size() + 1;
             nodes_[i].partly = nodes_[i].breaking = a.kind != Kind::form;
             nodes_[i].seen_all = all_seen;
+            nodes_[i].counted = false;
         });
         if (a.kind == Kind::announce) return;
         bool name_one = true;
+        NodeId preferred = 0;
         for_each(a.nodes, [&](unsigned i) {
+            if (preferred == 0) preferred = nodes_[i].votes.threshold().tie_breaker;
             name_one = name_one && nodes_[i].votes.quorate_ring() != 0 && nodes_[i].named == nodes_[members.front() - 1].named;
         });
         std::vector<Sent> sent(size());
@@ -344,10 +359,11 @@ private:
         if (a.kind == Kind::begin) return;
         for_each(a.kind == Kind::count_some ? a.some : a.nodes, [&](unsigned i) {
             Sent out;
-            if (name_one) nodes_[i].votes.allow_tie();
+            if (name_one) nodes_[i].votes.allow_tie(preferred);
             nodes_[i].votes.activate(out);
             if (quorate(i)) nodes_[i].named = size() + 1;
             nodes_[i].reported = a.nodes;
+            nodes_[i].counted = true;
             nodes_[i].leases_ended = 0;
             if (c_->tie_breaker && quorate(i))
                 for_each(all() & ~a.nodes, [&](unsigned k) { nodes_[k].leases_ended |= nodes_[k].up ? a.nodes : 0; });

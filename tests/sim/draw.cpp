@@ -1,6 +1,7 @@
 // Draws a plan from a seed: what kind of network, who talks, and what goes wrong when. About one run in ten is without
 // faults; most have a handful, many of them aimed at the moments in which a ring changes.
 #include <algorithm>
+#include <cmath>
 
 #include "tests/sim/plan.h"
 #include "tests/sim/prng.h"
@@ -314,6 +315,20 @@ Plan draw_kind(std::uint64_t seed) {
     return seed % 3 == 2 ? draw_lasting_fault(seed) : Drawing(seed).draw();
 }
 
+// Frames for a node whose heartbeats get lost go over all links, so the promise for lossy links is about what all of them
+// lose together. In half of the plans each link loses so much more that this is the drawn share.
+void share_losses(Plan& plan, bool raise) {
+    constexpr double kAll = 1'000'000;
+    for (Step& step : plan.steps) {
+        const double share = static_cast<double>(step.a) / kAll;
+        if (step.act != Act::loss || share < 0.5 || plan.steady_from_us == 0) continue;
+        if (raise)
+            step.a = static_cast<std::uint64_t>(std::ceil(std::pow(share, 1.0 / plan.link.knet) * kAll));
+        else if (std::pow(share, plan.link.knet) < 0.5)
+            plan.steady_from_us = 0;
+    }
+}
+
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed) {
@@ -329,6 +344,7 @@ Plan draw_plan(std::uint64_t seed) {
         // A membership process that starts has its links up with its second ping.
         const bool replaced = std::ranges::count(plan.steps, Act::replace_membership, &Step::act) != 0;
         for (Cost& cost : plan.costs) cost.most_us += replaced || cost.from_us == 0 ? 400'000 : 0;
+        if (plan.link.knet > 1) share_losses(plan, links.percent(50));
     }
     plan.quick_rest = chance.percent(50);
     plan.boots |= chance.percent(50);

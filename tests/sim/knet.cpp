@@ -45,6 +45,7 @@ void Knet::configure(const transport::KnetConfig& config) {
 
 void Knet::send(NodeId to, ByteView frame) {
     if (frame.size() > wire::kFrameMax || frame.size() < wire::kHeaderSize) return;
+    if (!(to == 0 ? links_.reaches_any() : links_.reaches(to))) return;
     ++counters_.datagrams_sent;
     counters_.bytes_sent += frame.size();
     library_.send(to, std::make_shared<const Bytes>(frame.begin(), frame.end()), clock_.now());

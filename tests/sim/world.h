@@ -107,7 +107,7 @@ private:
     std::uint32_t knet_network_ = 0;
     Instant unlinked_until_;    // Availability does not count on this node before
 
-    std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0;
+    std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0, stopped_in_ = 0;
     std::uint64_t lives_ = 0, own_next_ = 0;
     Instant timer_at_ = kNever, quorum_at_ = kNever, late_until_{};
     std::uint64_t quorum_generation_ = 0;
@@ -128,7 +128,7 @@ private:
     std::uint64_t at_risk_since_ = 0;       // this ring, in which it has lost peers that it needs, under sbd and without a disk
     // What its client of quorum reads, how many of those members have left, and how long ago the last one has.
     RingId ring_read_;
-    std::ptrdiff_t gone_ = 0;
+    std::vector<NodeId> gone_;
     Duration stale_for_;
     std::map<std::string_view, unsigned> sleepless_;    // rounds in a row after which a deadline of that part had passed
     bool lost_quorum_ = false;  // since the last step

@@ -1,5 +1,6 @@
 // The promise Departure: no client goes on reading "quorate" for a ring that one of its members has left; see world.h.
 #include <algorithm>
+#include <iterator>
 
 #include "libs/config/totem_settings.h"
 #include "tests/sim/world.h"
@@ -36,9 +37,11 @@ void World::judge_departures(Duration since_last) {
         const bool stands_still = n->alive() && (promises_.stands_still(n->id_) || (takes_part(*n) && count_waits(*n)));
         if (!stands_still) history_.figures.judged.departure += static_cast<std::uint64_t>(since_last.us());
         const auto is_gone = [&](NodeId id) { return has_left(at(id), *n); };
-        const auto gone = n->alive() && read.quorate ? std::ranges::count_if(read.members, is_gone) : 0;
+        std::vector<NodeId> gone;
+        if (n->alive() && read.quorate) std::ranges::copy_if(read.members, std::back_inserter(gone), is_gone);
+        std::ranges::sort(gone);
         const bool other_ring = std::exchange(n->ring_read_, read.ring) != read.ring;
-        if (std::exchange(n->gone_, gone) < gone || gone == 0 || other_ring)
+        if (!std::ranges::includes(std::exchange(n->gone_, gone), gone) || gone.empty() || other_ring)
             n->stale_for_ = {};
         else if (!stands_still)
             n->stale_for_ = n->stale_for_ + since_last;
@@ -48,8 +51,7 @@ void World::judge_departures(Duration since_last) {
         if (n->stale_for_ < longest_timeout_ * 3 + device) continue;
         history_.violate("Departure",
                          "at %lld ms node %u reads 'quorate' for ring %s, which node %u left more than 3 T ago",
-                         static_cast<long long>(now.ns / 1'000'000), n->id_, text(read.ring).c_str(),
-                         *std::ranges::find_if(read.members, is_gone));
+                         static_cast<long long>(now.ns / 1'000'000), n->id_, text(read.ring).c_str(), gone.front());
         n->stale_for_ = {};
     }
 }

@@ -363,6 +363,7 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     node::Config config = node_config(n);
     config.rounds_from = ++n.lives_ << 32;
     config.session = n.lives_;
+    config.stopped_in = std::exchange(n.stopped_in_, 0);
     config.witness_choice = witness_.begin(n.id_);
     if (n.slow_disk_ && !n.grants_lost_) n.slow_disk_->flush();
     if (n.slow_disk_ && n.grants_lost_) history_.nodes[n.id_].highest_seq = history_.nodes[n.id_].highest_client_seq = 0;
@@ -429,6 +430,7 @@ void World::drop_clients(SimNode& n) {
 
 void World::end_node(SimNode& n) {
     const bool again = n.restarts_;
+    if (n.stopping_ && !n.slow_disk_ && !n.disk_fails_) n.stopped_in_ = n.disk_;
     stop(n);
     disturb();
     if (again) start(n);

@@ -244,6 +244,25 @@ def tie_after_blackout(t: Trial) -> None:
         t.patience([everybody[0], everybody[2]])
 
 
+def tie_after_restart(t: Trial) -> None:
+    """One of four nodes is off and the link 1-2 is dead. Nodes 3 and 1 restart in turn, and win the tie again each time."""
+    with t.ring(4, quorum="auto_tie_breaker: 1") as everybody:
+        t.cluster.node(4).stop()
+        everybody.pop()
+        wait_together(everybody)
+        t.cut((1, 2))
+        t.cluster.node(2).stop()
+        wait_together([everybody[0], everybody[2]])
+        for node in (2, 3, 1):
+            if node != 2:
+                t.cluster.node(node).stop()
+            t.cluster.node(node).start()
+            everybody[node - 1] = Witness(t.cluster, node)
+            t.struck = wait_together([everybody[0], everybody[2]])
+        time.sleep(2 * t.timeout)
+        t.patience([everybody[0], everybody[2]])
+
+
 def after_blackout(t: Trial) -> None:
     """The network comes back after every node has been alone, except for two links of one node. No quorate ring keeps that one out.
     If it is in the first quorate ring, that ring stays; otherwise the other four make one."""
@@ -492,6 +511,7 @@ CASES: dict[str, tuple[Callable[[Trial], None], str]] = {
     "after-blackout": (after_blackout, "udps"),
     "dead-links": (dead_links, "knet"),
     "tie-after-blackout": (tie_after_blackout, "udps"),
+    "tie-after-restart": (tie_after_restart, "knet"),
     "outage": (outage, "knet"),
     "reject": (reject, "knet"),
     "harmless-reject": (harmless_reject, "knet"),

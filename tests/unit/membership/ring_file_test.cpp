@@ -24,6 +24,7 @@ struct TemporaryDirectory {
     ~TemporaryDirectory() {
         unlink((path + "/ringid_7").c_str());
         unlink((path + "/lease_7").c_str());
+        unlink((path + "/stopped_7").c_str());
         rmdir(path.c_str());
     }
 };
@@ -70,6 +71,19 @@ TEST(RingFile, StartsAtZeroAndKeepsWhatWasStored) {
     ASSERT_EQ(stat((dir.path + "/ringid_7").c_str(), &info), 0);
     EXPECT_EQ(info.st_mode & 0777, 0600u);
     EXPECT_EQ(info.st_size, 8);
+}
+
+TEST(RingFile, NamesTheLastRingOnlyAfterAnOrderlyEnd) {
+    TemporaryDirectory dir;
+    {
+        auto first = RingFile::open(dir.path, 7);
+        ASSERT_TRUE(first && first->store(7));
+        EXPECT_EQ(first->stopped_in(), 0u);
+    }
+    auto second = RingFile::open(dir.path, 7);
+    ASSERT_TRUE(second && second->store(13));
+    EXPECT_EQ(second->stopped_in(), 7u);
+    EXPECT_EQ(RingFile::open(dir.path, 7)->stopped_in(), 0u) << "the second has not ended";
 }
 
 // Opened while the first still lives, as after its death.

@@ -13,7 +13,8 @@ std::uint32_t Core::quorate_members() const { return quorate() ? static_cast<std
 
 // In front of the votes, so that nobody counts those first.
 void Core::state_terms_in(std::uint32_t service, Round round) {
-    const auto statement = comparison_.state_for_ring(quorate_members(), votes_.quorate_ring());
+    const auto statement =
+        comparison_.state_for_ring(quorate_members(), votes_.quorate_ring(), votes_.threshold().tie_breaker);
     if (!statement) return;
     Bytes message;
     wire::encode_statement(static_cast<wire::Service>(service), *statement, message);

@@ -85,7 +85,7 @@ void Core::on_activate(std::uint32_t service, Round, Output& out) {
         }
         if (!decides(service) || !votes_.counting()) return;
         comparison_.merge();
-        if (comparison_.name_one_ring(members_.size())) votes_.allow_tie();
+        if (comparison_.name_one_ring(members_.size())) votes_.allow_tie(comparison_.preferred_by_others());
         judge();
         stalled_ = lapsed_ = in_step_ = false;
         votes_.activate(*this);
@@ -148,6 +148,7 @@ void Core::on_leases(const wire::LeaseTable& table, Output& out) {
     late_since_ = kNever;
     with(out, [&] {
         check_leases();
+        votes_.stopped_in(table.stopped_in);
         if (table.device == wire::LeaseTable::Device::withheld || held_until_ != kNever) held_poll_.poll.vote = 0;
         if (!holds_polls()) release_poll();
         if (synchronised_ && !votes_.counting()) note_reason();

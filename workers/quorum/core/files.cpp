@@ -109,11 +109,12 @@ Statement Comparison::statement() {
     return out;
 }
 
-std::optional<Statement> Comparison::state_for_ring(std::uint32_t members, std::uint64_t quorate_ring) {
+std::optional<Statement> Comparison::state_for_ring(std::uint32_t members, std::uint64_t quorate_ring, NodeId preferred) {
     if (terms_.quorum.empty()) return std::nullopt;
     told_.quorate = members != 0;
     told_.members = members;
     told_.counted_ring = quorate_ring | (members == 0 ? kRemembered : 0);
+    told_.preferred = preferred;
     told_.binding = binding_;
     merging_ = true;
     return statement();
@@ -176,6 +177,11 @@ bool Comparison::name_one_ring(std::size_t members) const {
         return !peer.second.awaited && quorate_ring_of(peer.second.said) == quorate_ring_of(told_);
     });
     return quorate_ring_of(told_) != 0 && static_cast<std::size_t>(alike) + 1 == members;
+}
+
+NodeId Comparison::preferred_by_others() const {
+    const auto knows = std::ranges::find_if(peers_, [](const auto& peer) { return peer.second.said.preferred != 0; });
+    return knows == peers_.end() ? 0 : knows->second.said.preferred;
 }
 
 void Comparison::on_outside(const wire::QuorateRing& other, std::uint32_t members, Present present) {

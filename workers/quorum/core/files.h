@@ -49,8 +49,8 @@ public:
     void forget_others();
 
     // What this node says in a synchronisation. `members`: of the ring that it comes from; 0 if that is not quorate.
-    // `quorate_ring`: as in Voting.
-    std::optional<Statement> state_for_ring(std::uint32_t members, std::uint64_t quorate_ring);
+    // `quorate_ring`: as in Voting. `preferred`: the node that breaks a tie after that ring, or 0.
+    std::optional<Statement> state_for_ring(std::uint32_t members, std::uint64_t quorate_ring, NodeId preferred);
     // What it has to say in between; mostly nothing.
     std::optional<Statement> state_news(bool due);
 
@@ -60,6 +60,7 @@ public:
     void merge();
     // At the same point: whether all members have named the same last quorate ring.
     bool name_one_ring(std::size_t members) const;
+    NodeId preferred_by_others() const;  // 0: none of them knows
     // A quorate ring is heard outside of this one. `members`: as above.
     void on_outside(const wire::QuorateRing& other, std::uint32_t members, Present present);
     // Drops the files that have been replaced.

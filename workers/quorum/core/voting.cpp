@@ -79,8 +79,14 @@ bool Voting::process(Effects& out) {
     return !device_.awaited;
 }
 
-void Voting::allow_tie() {
-    if (tally_) tally_->may_tie = true;
+void Voting::stopped_in(std::uint64_t ring_seq) {
+    if (ring_ == RingId{} && ring_seq != 0 && rule_.tie_breaker != 0) quorate_ring_ = ring_seq;
+}
+
+void Voting::allow_tie(NodeId preferred) {
+    if (!tally_) return;
+    tally_->may_tie = true;
+    if (last_.preferred == 0 && preferred != 0) last_.preferred = last_.lowest = last_.highest = preferred;
 }
 
 void Voting::activate(Effects& out) {
@@ -94,7 +100,7 @@ void Voting::activate(Effects& out) {
 void Voting::lose_ring() {
     if (!tally_ && quorate() && members().size() == 1) return;  // no other node has seen it go, or can have gained by that
     last_.reason = Reason::no_ring;
-    quorate_ring_ = 0;  // half of the votes would not wait for the leases that the last membership process has granted
+    quorate_ring_ = 0;  // Membership may vote in the next ring without this worker.
     last_.may_tie = last_.excused = last_.inquorate_not_waiting = false;
     if (tally_) tally_->standing = Standing::waiting, tally_->may_tie = false;
 }
@@ -151,7 +157,7 @@ Need Voting::need() const {
     Need need{threshold()};
     const std::uint64_t last_ring = tally_ && tally_->named_ring != 0 ? tally_->named_ring : quorate_ring_;
     if (last_ring == 0) need.threshold.tie_breaker = 0;
-    if (need.threshold.tie_breaker != 0) need.tie_ring = static_cast<std::uint32_t>(last_ring);
+    if (rule_.breaks_ties()) need.tie_ring = static_cast<std::uint32_t>(last_ring);
     if (rule_.has_witness()) need.arbiter_votes = 1;
     // Nobody waits for a witness.
     if (waiting_for_all())

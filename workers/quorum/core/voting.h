@@ -69,7 +69,10 @@ public:
     // The sequence of the last ring in which this node was quorate, to be told before process(). 0 if it has voted since in
     // a ring that others may have counted as quorate.
     std::uint64_t quorate_ring() const { return quorate_ring_; }
-    void allow_tie();  // all members have named the same
+    // Before its first ring the node names this one, in which it has stopped. It has voted in no later one.
+    void stopped_in(std::uint64_t ring_seq);
+    // All members have named the same. A node that has restarted learns from the others whom that ring prefers.
+    void allow_tie(NodeId preferred);
     void activate(Effects& out);
     // The node has left its ring and is in no other: it has no quorum, and waits for all as after a start. Tells nobody.
     void lose_ring();

@@ -9,9 +9,10 @@ namespace {
 
 using Mode = KnetConfig::Mode;
 
-constexpr Duration kTick = milliseconds(200);           // libknet sends a ping up to so much later than it is due
-constexpr std::int64_t kSolePings = 5;                  // lost in a row, before libknet gives up the only link to a node
-constexpr Duration kUnusedMax = milliseconds(500);      // libknet takes a moment to use a link that has come up
+constexpr Duration kTick = milliseconds(200);       // libknet sends a ping up to so much later than it is due
+constexpr std::uint64_t kLostPings = 2;             // in a row, after which the only link to a node is pinged at every tick
+constexpr std::int64_t kSolePings = 5;              // lost in a row, before libknet gives up the only link to a node
+constexpr Duration kUnusedMax = milliseconds(500);  // libknet takes a moment to use a link that has come up
 constexpr Duration kSilenceUnseen = milliseconds(500);  // a silence begins before one look and ends after another
 constexpr Duration kYoung = seconds(10);    // so long a link that has come up is asked as often as one that is down
 constexpr Duration kPongLate = seconds(1);  // libknet pings five times a second at most, and some pings get lost
@@ -94,7 +95,7 @@ bool Links::has_second_link() const {
 
 bool Links::reaches(NodeId id) const {
     const auto peer = peers_.find(id);
-    return peer != peers_.end() && peer->second.reached;
+    return has_pinged_ && peer != peers_.end() && peer->second.reached;
 }
 
 std::vector<LinkId> Links::next_samples(bool news) {
@@ -112,7 +113,7 @@ void Links::on_time(std::span<const Sample> samples, Noted noted, std::size_t pa
     packet_max_ = packet_max;
     complaints_.pass_on(noted_, now, orders_);
     for (const Sample& sample : samples) take(sample, now);
-    reaches_any_ = std::ranges::any_of(states_, &LinkState::carries);
+    reaches_any_ = has_pinged_ && std::ranges::any_of(states_, &LinkState::carries);
     if (stalled_ && has_second_link()) doubt_all_links();  // the link in use may lose only long packets
     follow_routes(now);
     renew_unused_links(now);
@@ -148,12 +149,18 @@ void Links::take(const Sample& sample, Instant now) {
         {configured.ping_interval, configured.ping_timeout, saves ? peer.vouched : Instant{}, pongs}, now);
     show(link, sample, silent, now);
 
+    // Answers to the pings of the last process can bring a link up. A frame before the first ping would keep all peers from
+    // forgetting the numbers of that process.
+    const std::uint64_t pings_sent = sample.kinds[Sample::kPing].tx_packets;
+    rerouted_ |= pings_sent != 0 && !std::exchange(has_pinged_, true);
     peer.reached = sample.reachable;
     const bool carried = std::exchange(state.carries, sample.connected && sample.reachable);
     rerouted_ |= state.carries && !carried;  // a token that was sent while the link was set up is lost
     // Not while paths are being measured: a change of timers would begin that anew.
     const bool grown = state.carries && now - state.changed > kYoung;
-    link.pings.eager = std::exchange(link.pings.asked, false) || !sample.connected || (link.pings.eager && !grown);
+    const bool in_danger = config_.keeps_link(link.id.peer) && pings_sent >= link.traffic.pings_answered + kLostPings;
+    link.pings.eager =
+        std::exchange(link.pings.asked, false) || !sample.connected || in_danger || (link.pings.eager && !grown);
     set_pings(link, pings);
     states_[link.shown_at] = state;
     if (state.send_errors == 0) return;
@@ -185,7 +192,8 @@ bool Links::follow_traffic(Peer& peer, Link& link, const Sample& sample, Instant
     traffic.data = sample.reachable ? std::optional(counts) : std::nullopt;
     if (sample.connected && pings.tx_packets != traffic.pings && now - traffic.heard + kSilenceUnseen >= timeout)
         peer.stale.silent(now);
-    if (std::exchange(traffic.pongs, pongs.rx_packets) != pongs.rx_packets) traffic.answered = now;
+    if (std::exchange(traffic.pongs, pongs.rx_packets) != pongs.rx_packets)
+        traffic.answered = now, traffic.pings_answered = pings.tx_packets;
     traffic.answers = now - traffic.answered < link.pings.timers.interval * 2 + kPongLate;
     return config_.keeps_link(link.id.peer) && now - traffic.heard >= timeout;
 }
@@ -293,6 +301,7 @@ PathSearch::Look Links::look_at_paths(Instant now) const {
             if (!state.connected || !link.traffic.answers) continue;
             look.round_trips = look.round_trips + microseconds(state.latency_us);
             smallest = std::min(smallest, state.mtu);
+            look.unmeasured += state.mtu <= PathSearch::kSmallest ? 1 : 0;
         }
     }
     // A new link has the smallest size, and one whose measurement has failed may have less. A path may really take no more,

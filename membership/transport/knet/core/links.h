@@ -62,12 +62,13 @@ public:
 private:
     // What ends with libknet's link.
     struct Traffic {
-        std::uint64_t packets = 0;  // received
-        Instant heard;              // when that last grew
-        std::uint64_t pings = 0;    // sent by then
-        std::uint64_t pongs = 0;    // received
-        Instant answered;           // when that last grew
-        bool answers = false;       // pings, as of the last look
+        std::uint64_t packets = 0;         // received
+        Instant heard;                     // when that last grew
+        std::uint64_t pings = 0;           // sent by then
+        std::uint64_t pongs = 0;           // received
+        Instant answered;                  // when that last grew
+        std::uint64_t pings_answered = 0;  // sent by then
+        bool answers = false;              // pings, as of the last look
         LinkState::Kind probes{};
         bool silent_since_probe = false;
         std::optional<StaleNumbers::Counts> data{};  // if the peer was reached
@@ -117,7 +118,7 @@ private:
     std::vector<Order> orders_;
     Noted noted_;
     std::size_t next_sample_ = 0, packet_max_ = 0, overhead_ = 0;
-    bool reaches_any_ = false, stalled_ = false, rerouted_ = false;
+    bool has_pinged_ = false, reaches_any_ = false, stalled_ = false, rerouted_ = false;
     PathSearch paths_;
     bool measurement_ended_ = false;  // at the last look
     Instant unused_since_ = kNever;   // some link is up and gets no frames

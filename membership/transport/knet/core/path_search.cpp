@@ -1,6 +1,7 @@
 #include "membership/transport/knet/core/path_search.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace motet::transport::knet {
 namespace {
@@ -29,6 +30,8 @@ PathSearch::Step PathSearch::on_time(const Look& look, Instant now) {
     const Duration all_links = kPerLink * static_cast<std::int64_t>(look.links) + look.round_trips * kProbesMax;
     if (now - waiting_since_ < std::max(kMeasurement, all_links)) return {};
     waiting_since_ = now;
+    // libknet may measure only one link for each restart.
+    if (look.unmeasured < std::exchange(unmeasured_, look.unmeasured)) restarts_ = 0;
     return ++restarts_ > kRestarts ? lower(look.narrow, now) : Step{.restart = true};
 }
 

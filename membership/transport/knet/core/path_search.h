@@ -25,7 +25,8 @@ public:
         bool stalled = false;  // frames are sent again and again in vain
         bool narrow = false;   // some link is known not to take packets of kSmall bytes
         std::size_t links = 0;
-        Duration round_trips{};  // the sum of those of all links
+        Duration round_trips{};      // the sum of those of all links
+        std::size_t unmeasured = 0;  // links
     };
     Step on_time(const Look& look, Instant now);
 
@@ -37,6 +38,7 @@ private:
 
     std::uint32_t limit_ = 0;
     unsigned restarts_ = 0;
+    std::size_t unmeasured_ = 0;  // at the last restart
     Instant waiting_since_ = kNever, lowered_{};
     Duration lasts_{};  // of the limit; then libknet may try again
 };

@@ -10,7 +10,7 @@ protected:
     void run(Duration span, bool cut_off, bool stalled) {
         for (const Instant end = now + span; now < end; now = now + milliseconds(250)) {
             const std::uint32_t before = search.limit();
-            const PathSearch::Step step = search.on_time({cut_off, stalled, false, links, round_trips}, now);
+            const PathSearch::Step step = search.on_time({cut_off, stalled, false, links, round_trips, unmeasured}, now);
             EXPECT_EQ(step.changed, search.limit() != before);
             restarts += step.restart ? 1 : 0;
         }
@@ -19,7 +19,7 @@ protected:
     PathSearch search;
     Instant now = Instant{} + seconds(1000);
     unsigned restarts = 0;
-    std::size_t links = 2;
+    std::size_t links = 2, unmeasured = 1;
     Duration round_trips;
 };
 
@@ -34,6 +34,12 @@ TEST_F(PathSearchTest, ALostAnswerCostsASecondAndNotMany) {
     run(milliseconds(1250), true, false);
     run(seconds(10), false, false);
     EXPECT_EQ(restarts, 1U);
+    EXPECT_EQ(search.limit(), 0U);
+}
+
+TEST_F(PathSearchTest, LinksThatAreMeasuredOneByOneGetNoLimit) {
+    for (unmeasured = 6; unmeasured > 0; --unmeasured) run(seconds(1), true, false);
+    EXPECT_GT(restarts, PathSearch::kRestarts);
     EXPECT_EQ(search.limit(), 0U);
 }
 
