@@ -7,7 +7,7 @@
 namespace motet::wire {
 namespace {
 
-enum : std::uint8_t { kQuorate = 1, kAllNeedArbiter = 2, kTie = 4 };
+enum : std::uint8_t { kQuorate = 1, kAllNeedArbiter = 2, kTie = 4, kWasCutOff = 8 };
 enum : std::uint8_t { kByTotem = 1, kClosed = 2, kSuffers = 4 };
 constexpr std::size_t kFixedBytes = 33, kTieBytes = 8, kRunBytes = 6;
 
@@ -45,7 +45,8 @@ void write_report(Writer& out, const LinkReport& report) {
     out.u32(report.node);
     out.u64(report.stamp);
     out.u32(report.age_ms);
-    out.u8((content.quorate ? kQuorate : 0) | (content.all_need_arbiter ? kAllNeedArbiter : 0) | (tie ? kTie : 0));
+    out.u8((content.quorate ? kQuorate : 0) | (content.all_need_arbiter ? kAllNeedArbiter : 0) | (tie ? kTie : 0) |
+           (content.was_cut_off ? kWasCutOff : 0));
     out.u32(content.votes);
     out.u32(content.needed.votes);
     out.u32(content.arbiter_votes);
@@ -64,6 +65,7 @@ Malformed read_report(Reader& in, LinkReport& report) {
     report.age_ms = in.u32();
     const std::uint8_t flags = in.u8();
     content.quorate = (flags & kQuorate) != 0;
+    content.was_cut_off = (flags & kWasCutOff) != 0;
     content.all_need_arbiter = (flags & kAllNeedArbiter) != 0;
     content.votes = in.u32();
     content.needed.votes = in.u32();

@@ -377,6 +377,7 @@ wire::LinkReport::Content Heartbeats::own_report(Instant now) const {
         witness ? leases_.witness().heard_until() - config_.timeout / 2 > now : device_refused_until_ <= now;
     return {.votes = config_.votes,
             .quorate = need_.has_quorum,
+            .was_cut_off = was_cut_off_,
             .needed = need_.threshold,
             .tie_ring = need_.tie_ring,
             .arbiter_votes = reached ? need_.arbiter_votes : 0,
@@ -393,9 +394,21 @@ Duration Heartbeats::shortest_timeout() const {
     return shortest;
 }
 
+// The links of a node that returns come back one by one, and no healthy node may make way for it meanwhile.
+void Heartbeats::follow_reach() {
+    const bool misses_one =
+        std::ranges::any_of(peers_, [](const auto& each) { return each.second.member && !each.second.link.good(); });
+    was_cut_off_ &= need_.has_quorum && (misses_one || !leases_.counted());
+    if (was_cut_off_ || !misses_one || !need_.has_quorum) return;
+    std::vector<NodeId> reached = reachable_;
+    reached.push_back(config_.self);
+    was_cut_off_ = !map_.would_be_quorate_in(reached);
+}
+
 void Heartbeats::follow_links(Instant now) {
     followed_at_ = now;
     follow_due_ = kNever;
+    follow_reach();
     // A node that is left out gets no vote anyway, so it learns nothing of its own way to the device. What it has learned
     // before ends while nobody is quorate, or no part with it would be tried when the server is back.
     const std::vector<NodeId>& best = map_.choice().best;

@@ -113,6 +113,7 @@ private:
     Duration round() const { return config_.timeout / leases::kRoundsPerLease; }
     wire::LinkReport::Content own_report(Instant now) const;
     Duration shortest_timeout() const;
+    void follow_reach();
     void follow_links(Instant now);
     void follow_links_soon();
 
@@ -139,7 +140,7 @@ private:
     LinkMap map_;
     quorum::Need need_;
     Instant device_refused_until_;  // Its vote would have counted, and the quorum device has not given it.
-    bool ring_works_ = false;
+    bool ring_works_ = false, was_cut_off_ = false;
     Instant followed_at_, follow_due_;
     Instant closed_until_;  // to merges; zero: open
     Instant round_due_, deadline_;

@@ -47,15 +47,18 @@ private:
 };
 
 struct Part {
-    std::size_t staying = 0, quorate = 0;  // nodes that would be quorate in it: those that are now, and all
+    // The nodes that would be quorate in it: those that have reached a quorum all along, those that are quorate now, and
+    // all.
+    std::size_t healthy = 0, staying = 0, quorate = 0;
     Ring ring;
     Set set;
 
     // No set beats a larger one that contains it, so the search can use this as its bound too.
     bool beats(const Part& other) const {
         const std::size_t size = ring.nodes().size(), other_size = other.ring.nodes().size();
-        return std::forward_as_tuple(staying, quorate, ring.votes(), size, other.ring.nodes()) >
-               std::forward_as_tuple(other.staying, other.quorate, other.ring.votes(), other_size, ring.nodes());
+        return std::forward_as_tuple(healthy, staying, quorate, ring.votes(), size, other.ring.nodes()) >
+               std::forward_as_tuple(other.healthy, other.staying, other.quorate, other.ring.votes(), other_size,
+                                     ring.nodes());
     }
 };
 
@@ -93,6 +96,7 @@ private:
             if (!set[i] || !part.ring.satisfies(*reports_[i])) continue;
             ++part.quorate;
             part.staying += reports_[i]->quorate ? 1 : 0;
+            part.healthy += reports_[i]->quorate && !reports_[i]->was_cut_off ? 1 : 0;
         }
         return part;
     }

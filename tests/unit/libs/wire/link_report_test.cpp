@@ -28,11 +28,16 @@ Bytes frame_with(const LinkReport& report) {
 }
 
 LinkReport report_of(std::vector<NodeId> good) {
-    return {
-        .node = 9,
-        .stamp = 3,
-        .age_ms = 40,
-        .content = {.votes = 2, .quorate = true, .needed = {4, 1}, .tie_ring = 12, .good = std::move(good), .poor = {5}}};
+    return {.node = 9,
+            .stamp = 3,
+            .age_ms = 40,
+            .content = {.votes = 2,
+                        .quorate = true,
+                        .was_cut_off = true,
+                        .needed = {4, 1},
+                        .tie_ring = 12,
+                        .good = std::move(good),
+                        .poor = {5}}};
 }
 
 TEST(LinkReport, ArrivesAsItWasSent) {

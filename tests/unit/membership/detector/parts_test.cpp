@@ -159,6 +159,13 @@ TEST(Parts, ALinkThatOneEndDoesNotListIsDead) {
     EXPECT_EQ(choice.bad_links, (Links{{1, 3}}));
 }
 
+TEST(Parts, NoHealthyNodeMakesWayForThoseThatReturn) {
+    Cluster cluster(5, {{1, 5}, {2, 5}});
+    EXPECT_EQ(cluster.choice_of(5).best, (Nodes{1, 2, 3, 4}));
+    cluster.nodes.at(1).was_cut_off = cluster.nodes.at(2).was_cut_off = true;
+    EXPECT_EQ(cluster.choice_of(5).best, (Nodes{3, 4, 5}));
+}
+
 TEST(Parts, TheLastReportOfADeadNodeDoesNoHarm) {
     Cluster cluster(3);
     cluster.cut(2, 1);

@@ -80,6 +80,20 @@ TEST(Terms, ACutStatementIsNone) {
         EXPECT_FALSE(wire::decode_statement(ByteView(message).first(size), false));
 }
 
+TEST(Terms, ThePreferredNodeFollowsTheBytesThatOlderNodesRead) {
+    Bytes without, with;
+    wire::Statement statement;
+    wire::encode_statement(wire::Service::votequorum, statement, without);
+    statement.preferred = 3;
+    wire::encode_statement(wire::Service::votequorum, statement, with);
+    EXPECT_EQ(wire::decode_statement(without, false)->preferred, 0U);
+    EXPECT_EQ(wire::decode_statement(with, false)->preferred, 3U);
+    const auto body = [&](const Bytes& message) {
+        return ByteView(message).first(without.size()).subspan(wire::kRequestHeaderSize);
+    };
+    EXPECT_TRUE(std::ranges::equal(body(with), body(without)));
+}
+
 TEST(Rule, IsSatisfiedByAQuorumOrByVotesThatLeaveNone) {
     const auto satisfied = [](NodeId nodes, const Keys& more, const Nodes& some, bool device = false) {
         return own_file(file_of(nodes, more)).rule.satisfied_by(some, device);
