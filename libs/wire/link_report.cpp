@@ -8,7 +8,7 @@ namespace motet::wire {
 namespace {
 
 enum : std::uint8_t { kQuorate = 1, kAllNeedArbiter = 2, kTie = 4, kWasCutOff = 8 };
-enum : std::uint8_t { kByTotem = 1, kClosed = 2, kSuffers = 4 };
+enum : std::uint8_t { kByTotem = 1, kClosed = 2, kSuffers = 4, kHoldsCount = 8 };
 constexpr std::size_t kFixedBytes = 33, kTieBytes = 8, kRunBytes = 6;
 
 auto runs_of(const std::vector<NodeId>& nodes) {
@@ -88,7 +88,8 @@ std::size_t encoded_size(const LinkReport& report) {
 }
 
 void write_link_reports(Writer& out, const LinkReports& links) {
-    out.u8((links.by_totem ? kByTotem : 0) | (links.closed ? kClosed : 0) | (links.suffers ? kSuffers : 0));
+    out.u8((links.by_totem ? kByTotem : 0) | (links.closed ? kClosed : 0) | (links.suffers ? kSuffers : 0) |
+           (links.holds_count ? kHoldsCount : 0));
     out.u32(links.part);
     out.u64(links.has_stamp);
     out.u8(static_cast<std::uint8_t>(links.reports.size()));
@@ -100,6 +101,7 @@ Malformed read_link_reports(Reader& in, LinkReports& links) {
     links.by_totem = (flags & kByTotem) != 0;
     links.closed = (flags & kClosed) != 0;
     links.suffers = (flags & kSuffers) != 0;
+    links.holds_count = (flags & kHoldsCount) != 0;
     links.part = in.u32();
     links.has_stamp = in.u64();
     const std::uint8_t count = in.u8();

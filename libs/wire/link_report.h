@@ -16,7 +16,7 @@ struct LinkReport {
     struct Content {
         std::uint32_t votes = 1;
         bool quorate = false;
-        bool was_cut_off = false;  // It is quorate, but for a while since its count it has reached no quorum.
+        bool was_cut_off = false;  // It is quorate, but for a while since its count it has missed most members.
         quorum::Threshold needed;
         std::uint32_t tie_ring = 0;       // as in quorum::Need
         std::uint32_t arbiter_votes = 0;  // 0 if the node does not reach its quorum device or witness
@@ -41,6 +41,7 @@ struct LinkReports {
     bool by_totem = false;
     bool closed = false;          // The sender merges with nobody, so no link to it counts.
     bool suffers = false;         // Its ring does not work for the sender, which has a bad link to a member.
+    bool holds_count = false;     // The count of its ring waits for one of its workers, its device or its witness.
     std::uint32_t part = 0;       // digest() of the part that the sender would merge into; 0: none
     std::uint64_t has_stamp = 0;  // of the receiver's report as the sender has it; 0: none
     std::vector<LinkReport> reports;

@@ -301,6 +301,7 @@ void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat, Instant now) 
     gossip_.stamp(beat, peers_, now);
     map_.stamp(beat, peer, now);
     beat.links->closed = closed();
+    beat.links->holds_count = holds_count_;
     beat.has_reachable = peer.report.digest;
     if (peer.report.has_ours != digest_) {
         beat.reachable = reachable_;
@@ -394,21 +395,24 @@ Duration Heartbeats::shortest_timeout() const {
     return shortest;
 }
 
-// The links of a node that returns come back one by one, and no healthy node may make way for it meanwhile.
-void Heartbeats::follow_reach() {
-    const bool misses_one =
-        std::ranges::any_of(peers_, [](const auto& each) { return each.second.member && !each.second.link.good(); });
-    was_cut_off_ &= need_.has_quorum && (misses_one || !leases_.counted());
-    if (was_cut_off_ || !misses_one || !need_.has_quorum) return;
-    std::vector<NodeId> reached = reachable_;
-    reached.push_back(config_.self);
-    was_cut_off_ = !map_.would_be_quorate_in(reached);
+// The links of a node that returns come back one by one, and no healthy node may make way for it meanwhile. An outage
+// counts when it takes links out of the reports.
+void Heartbeats::follow_reach(Instant now) {
+    std::size_t members = 1, lost = 0;
+    bool all_good = true;
+    for (const auto& [node, peer] : peers_) {
+        if (!peer.member) continue;
+        ++members;
+        lost += peer.link.unusable_since() <= now - config_.timeout / 2 ? 1 : 0;
+        all_good &= peer.link.good();
+    }
+    was_cut_off_ = need_.has_quorum && (lost * 2 > members || (was_cut_off_ && !(all_good && leases_.counted())));
 }
 
 void Heartbeats::follow_links(Instant now) {
     followed_at_ = now;
     follow_due_ = kNever;
-    follow_reach();
+    follow_reach(now);
     // A node that is left out gets no vote anyway, so it learns nothing of its own way to the device. What it has learned
     // before ends while nobody is quorate, or no part with it would be tried when the server is back.
     const std::vector<NodeId>& best = map_.choice().best;
@@ -432,6 +436,11 @@ std::vector<NodeId> Heartbeats::outside(std::span<const NodeId> nodes, Instant n
     schedule();
     std::vector<NodeId> found;
     if (!map_.has_lasted(now - round() * kRoundsToAgree)) return found;
+    // The report of a node that has stopped outlasts it where its farewell was lost, and no member makes way for that one.
+    const auto is_silent = [this](const auto& each) {
+        return each.second.in_part && each.second.considered() && !map_.has_lasted(each.second.answered_at);
+    };
+    if (std::ranges::any_of(peers_, is_silent)) return found;
     // The ring that is forming cannot take a node back that it has given up, so no other member makes way for that one.
     const auto was_given_up = [&](const auto& each) {
         return each.second.in_part && !each.second.considered() && each.second.lost_at > now - config_.timeout;

@@ -54,6 +54,9 @@ public:
     // Whether this node is quorate in a ring that works. To be told before on_time() and outside().
     void on_ring_works(bool works) { ring_works_ = works; }
 
+    // As in wire::LinkReports.
+    void on_holds_count(bool holds) { holds_count_ = holds; }
+
     // Before the leases are told the same. Ascending.
     void set_members(std::span<const NodeId> members);
     // After the leases have been told of the members: Totem counts on these nodes. Ascending.
@@ -113,7 +116,7 @@ private:
     Duration round() const { return config_.timeout / leases::kRoundsPerLease; }
     wire::LinkReport::Content own_report(Instant now) const;
     Duration shortest_timeout() const;
-    void follow_reach();
+    void follow_reach(Instant now);
     void follow_links(Instant now);
     void follow_links_soon();
 
@@ -140,7 +143,7 @@ private:
     LinkMap map_;
     quorum::Need need_;
     Instant device_refused_until_;  // Its vote would have counted, and the quorum device has not given it.
-    bool ring_works_ = false, was_cut_off_ = false;
+    bool ring_works_ = false, was_cut_off_ = false, holds_count_ = false;
     Instant followed_at_, follow_due_;
     Instant closed_until_;  // to merges; zero: open
     Instant round_due_, deadline_;

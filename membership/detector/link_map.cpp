@@ -31,6 +31,7 @@ bool LinkMap::take(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant
     peer.report.by_totem = beat.links && beat.links->by_totem;
     peer.report.closed = beat.links && beat.links->closed;
     peer.report.suffers = beat.links && beat.links->suffers;
+    peer.report.holds_count = beat.links && beat.links->holds_count;
     peer.report.part = beat.links ? beat.links->part : 0;
     if (!beat.links) return chose;
     peer.report.has_stamp = beat.links->has_stamp;

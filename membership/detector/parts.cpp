@@ -47,7 +47,7 @@ private:
 };
 
 struct Part {
-    // The nodes that would be quorate in it: those that have reached a quorum all along, those that are quorate now, and
+    // The nodes that would be quorate in it: those that were never cut off, those that are quorate now, and
     // all.
     std::size_t healthy = 0, staying = 0, quorate = 0;
     Ring ring;

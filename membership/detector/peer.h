@@ -31,7 +31,7 @@ struct Report {
     Instant waits_until{};
 
     // As in wire::LinkReports.
-    bool by_totem = false, closed = false, suffers = false;
+    bool by_totem = false, closed = false, suffers = false, holds_count = false;
     std::uint32_t part = 0;
     std::uint64_t has_stamp = 0;
 

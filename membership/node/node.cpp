@@ -376,10 +376,20 @@ void Node::release_step() {
 
 bool Node::waits_for_others() const { return totem_.state() != totem::State::operational || held_.wait(now_).until > now_; }
 
-// For a worker, and so for a quorum device, or for the witness.
-bool Node::waits_by_right() const {
-    if (totem_.state() != totem::State::operational) return false;
-    return awaited().service != kNobody || wait(now_).reason == Wait::For::witness;
+// A ring that stands may rightly wait long for a worker, a quorum device or the witness of any member, and members without
+// reports do not tell. So it may for leases, as after a boot. But Departure has no exception for the margin by which a lease
+// outlasts T, so that much of such a wait counts.
+void Node::follow_count() {
+    const bool stands = totem_.state() == totem::State::operational && !sync_.complete();
+    const Wait last = stands ? wait(now_) : Wait{};
+    const bool holds = stands && (awaited().service != kNobody || last.reason == Wait::For::witness);
+    heartbeats_.on_holds_count(holds);
+    if (!stale_view_.is_stale()) return;
+    const auto may_hold = [](const auto& each) {
+        return each.second.member && (each.second.report.holds_count || !each.second.sends_links);
+    };
+    const bool for_leases = last.until > now_ && stale_view_.in_vain_for(now_) >= quorum::binding({});
+    stale_view_.pass(holds || for_leases || (stands && std::ranges::any_of(heartbeats_.peers(), may_hold)), now_);
 }
 
 Node::Awaited Node::awaited() const {
@@ -421,6 +431,7 @@ void Node::service_activate(std::uint32_t service, sync::Round round) {
     // New leases count for this decision and not for the one before. Not where it comes late, while the next ring is recovering.
     const bool decides = service == (config_.votequorum ? sync::kVotequorum : sync::kQuorum);
     if (decides && totem_.state() == totem::State::operational) leases_.ring_begins(totem_.ring().seq, now_);
+    if (decides) stale_view_.on_counted();
     if (attached(service, round)) services_[service]->activate(service, round);
 }
 
@@ -434,7 +445,6 @@ void Node::sync_started() {
 
 void Node::sync_complete(RingId ring, bool all_members_are_motet) {
     verdict_ = all_members_are_motet ? totem::Verdict::synchronised_restart : totem::Verdict::synchronised;
-    stale_view_.on_counted();
     if (totem_.members().size() > 1) held_.on_synchronised_with_others();
     witness_.ask_soon(now_);
     note({Event::Kind::synchronised, ring, {}, {}, {}});
@@ -453,7 +463,7 @@ void Node::after_step(Instant now) {
     follow_totem();
     if (rolled_back()) begin_session();
     release_step();
-    if (stale_view_.is_stale()) stale_view_.pass(waits_by_right(), now);
+    follow_count();
     // Carrying one out may add another (a done step sends its barrier). What finds no room stays in front, in order.
     while (!deferred_.empty()) {
         Deferred& d = deferred_.front();

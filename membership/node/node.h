@@ -233,7 +233,7 @@ private:
     bool without_leases() const;
     std::uint32_t held_by() const;
     bool may_release_step() const;
-    bool waits_by_right() const;
+    void follow_count();
     void release_step();
     void configure_parts();
     void begin_step(std::uint32_t service, sync::Round round);

@@ -90,8 +90,7 @@ bool Node::ring_works() const {
 // Totem notices silence, but a link that loses most packets can keep it forming rings for ever.
 void Node::detect_failures() {
     // Nobody fences a node that the clients still take for a member.
-    if (leases_.quorate() && totem_.state() != totem::State::operational &&
-        stale_view_.in_vain_for(now_) >= config_.timeout() * 3 / 2 && totem_.considered().size() > 1) {
+    if (leases_.quorate() && stale_view_.in_vain_for(now_) >= config_.timeout() * 3 / 2 && totem_.considered().size() > 1) {
         depart(wire::Departure::missing_frames, "no ring has formed since it lost a member");
         return totem_.step_aside(now_, *this);
     }

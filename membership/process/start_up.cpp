@@ -77,7 +77,8 @@ Process::Ended Process::start(control::Message& message) {
     settings_ = std::move(*settings);
 
     std::optional<SlowStart> slow(std::in_place, status);
-    Result<RingFile> file = RingFile::open(options_.state_dir, settings_.self().id);
+    Result<RingFile> file = RingFile::open(options_.state_dir, settings_.self().id,
+                                           std::string(snapshot->get("system.state_dir").value_or(RingFile::kCorosyncDir)));
     if (!file) return {3, file.error().text};
     ring_file_ = std::make_unique<RingFile>(std::move(*file));
     const Duration timeout = settings_.token + settings_.consensus;

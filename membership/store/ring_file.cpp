@@ -8,6 +8,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstring>
+#include <filesystem>
 #include <mutex>
 #include <thread>
 #include <tuple>
@@ -55,7 +56,12 @@ struct RingFile::Writer {
     bool ended = false, lease_due = false;
 };
 
-Result<RingFile> RingFile::open(const std::string& state_dir, NodeId self) {
+static std::uint64_t number_in(const UniqueFd& file) {
+    std::uint64_t number = 0;
+    return ::pread(file.get(), &number, sizeof number, 0) == sizeof number ? number : 0;
+}
+
+Result<RingFile> RingFile::open(const std::string& state_dir, NodeId self, const std::string& corosync_dir) {
     const std::string path = state_dir + "/ringid_" + std::to_string(self);
     const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0)
@@ -74,12 +80,14 @@ Result<RingFile> RingFile::open(const std::string& state_dir, NodeId self) {
         return error("%s: holds an impossible ring sequence; remove the file if no cluster remembers this node",
                      path.c_str());
     RingFile file(path, writer, seq);
-    // Every process raises the sequence before its first ring, so the two are equal only if none has made a ring since.
+    // Every process of either engine raises its sequence before its first ring, so the sum holds only if none has made one.
     // Without this file each start is as after a crash.
     const std::string stopped = state_dir + "/stopped_" + std::to_string(self);
     writer->stopped_file = UniqueFd(::open(stopped.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600));
-    if (std::uint64_t last = 0; ::pread(writer->stopped_file.get(), &last, sizeof last, 0) == sizeof last && last == seq)
-        file.stopped_in_ = last;
+    const std::string of_corosync = corosync_dir + "/ringid_" + std::to_string(self);
+    if (std::error_code missing; !std::filesystem::equivalent(path, of_corosync, missing))
+        file.corosync_seq_ = number_in(UniqueFd(::open(of_corosync.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)));
+    if (number_in(writer->stopped_file) == seq + file.corosync_seq_) file.stopped_in_ = seq;
     writer->wanted = file.reserve_.wanted();
     writer->write(writer->wanted);
     file.reserve_.on_stored(writer->stored);
@@ -98,8 +106,9 @@ RingFile::~RingFile() {
     writer_->changed.notify_one();
     const std::uint64_t reached = reserve_.reached();
     if (writer_->wanted > writer_->stored) return;
-    for (const UniqueFd* to : {&writer_->file, &writer_->stopped_file})
-        std::ignore = ::pwrite(to->get(), &reached, sizeof reached, 0);
+    const std::uint64_t sum = reached + corosync_seq_;
+    std::ignore = ::pwrite(writer_->file.get(), &reached, sizeof reached, 0);
+    std::ignore = ::pwrite(writer_->stopped_file.get(), &sum, sizeof sum, 0);
 }
 
 void RingFile::start_writer() {

@@ -3,7 +3,7 @@
 // store 8 bytes, so while the ring runs only a thread of its own touches the file.
 //
 // Beside it, <state_dir>/lease_<nodeid> has the length of the longest lease that the node may have granted: milliseconds,
-// in the same form. <state_dir>/stopped_<nodeid> repeats the sequence that an orderly end has left in the first file.
+// in the same form. <state_dir>/stopped_<nodeid> has the sequence that an orderly end has left in the first file, plus that in Corosync's own.
 #pragma once
 #include <cstdint>
 #include <memory>
@@ -23,8 +23,9 @@ public:
     // A longer one is damage, and would hold up every start.
     static constexpr Duration kLeaseMax = seconds(3600);
     static constexpr std::uint64_t kAhead = node::RingReserve::kAhead;
+    static constexpr const char* kCorosyncDir = "/var/lib/corosync";  // unless the file names another
     // Opens or creates the file and waits for the disk; `loaded()` is 0 for a new or short one.
-    static Result<RingFile> open(const std::string& state_dir, NodeId self);
+    static Result<RingFile> open(const std::string& state_dir, NodeId self, const std::string& corosync_dir = kCorosyncDir);
     RingFile(RingFile&& other) noexcept = default;
     RingFile& operator=(RingFile&&) = delete;
     ~RingFile();
@@ -58,7 +59,7 @@ private:
     std::string path_;
     std::shared_ptr<Writer> writer_;
     node::RingReserve reserve_;
-    std::uint64_t stopped_in_ = 0, probe_ = 0;
+    std::uint64_t stopped_in_ = 0, corosync_seq_ = 0, probe_ = 0;
 };
 
 }  // namespace motet

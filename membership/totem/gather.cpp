@@ -285,6 +285,8 @@ void Core::consensus_expired() {
         consensus_.add(config_.self);
         return restart(Timer::token, config_.token);
     }
+    // This node has heard nobody while it stood still, and drops the first joins after that.
+    if (process_was_paused()) return restart(Timer::consensus, config_.join + join_repeat() * 2);
     // Behind a dead link nobody agrees, and each end would give the other one up.
     std::vector<NodeId> given_up = out_->outside(considered());
     if (given_up.empty()) {

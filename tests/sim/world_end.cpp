@@ -158,6 +158,11 @@ bool World::converged(std::string* why) {
         } else if (!n->worker_->idle() || !n->worker_->drained() || !n->worker_->synchronised()) {
             *why = name + ": the cpg worker has " + std::to_string(n->worker_->feed_size()) + " records to read" +
                    (n->worker_->drained() ? "" : ", submissions that find no room") + (n->worker_->synchronised() ? "" : ", is not synchronised");
+        } else if (!std::ranges::all_of(live, [&](NodeId id) {
+                       // One that a pause has all but used up may still end, and the ring is then formed once more.
+                       return id == n->id_ || core.leases().held(id).unbroken(queue_.now() + milliseconds(50));
+                   })) {
+            *why = name + " has not renewed all leases";
         } else if (observer_.announced(n->id_) != core.totem().ring()) {
             *why = name + " has not announced its ring";
         } else if (const detector::Peers& peers = core.heartbeats().peers(); !std::ranges::all_of(peers, [&](const auto& each) {

@@ -86,6 +86,17 @@ TEST(RingFile, NamesTheLastRingOnlyAfterAnOrderlyEnd) {
     EXPECT_EQ(RingFile::open(dir.path, 7)->stopped_in(), 0u) << "the second has not ended";
 }
 
+TEST(RingFile, NamesNoLastRingIfCorosyncHasMadeOneSince) {
+    TemporaryDirectory dir, corosync;
+    const auto restart = [&] { return RingFile::open(dir.path, 7, corosync.path)->stopped_in(); };
+    ASSERT_TRUE(RingFile::open(dir.path, 7, corosync.path)->store(7));
+    EXPECT_EQ(restart(), 7u);
+    ASSERT_TRUE(RingFile::open(corosync.path, 7)->store(4));
+    EXPECT_EQ(restart(), 0u);
+    ASSERT_TRUE(RingFile::open(dir.path, 7, dir.path)->store(11));
+    EXPECT_EQ(RingFile::open(dir.path, 7, dir.path)->stopped_in(), 11u) << "both engines use one file";
+}
+
 // Opened while the first still lives, as after its death.
 TEST(RingFile, WhoDiesComesBackBeyondEveryRingItWasIn) {
     TemporaryDirectory dir;

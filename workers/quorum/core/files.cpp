@@ -180,7 +180,9 @@ bool Comparison::name_one_ring(std::size_t members) const {
 }
 
 NodeId Comparison::preferred_by_others() const {
-    const auto knows = std::ranges::find_if(peers_, [](const auto& peer) { return peer.second.said.preferred != 0; });
+    const auto knows = std::ranges::find_if(peers_, [this](const auto& peer) {
+        return peer.second.said.preferred != 0 && peer.second.said.file.rule == own_.rule;
+    });
     return knows == peers_.end() ? 0 : knows->second.said.preferred;
 }
 

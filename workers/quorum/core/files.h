@@ -60,7 +60,7 @@ public:
     void merge();
     // At the same point: whether all members have named the same last quorate ring.
     bool name_one_ring(std::size_t members) const;
-    NodeId preferred_by_others() const;  // 0: none of them knows
+    NodeId preferred_by_others() const;  // 0: none of them knows that has the same rule
     // A quorate ring is heard outside of this one. `members`: as above.
     void on_outside(const wire::QuorateRing& other, std::uint32_t members, Present present);
     // Drops the files that have been replaced.
