@@ -58,6 +58,7 @@ class Transport {
 public:
     virtual ~Transport() = default;
     virtual void multicast(ByteView frame) = 0;
+    virtual void multicast_to(std::span<const NodeId> /*members*/, ByteView frame) { multicast(frame); }
     virtual void unicast(NodeId to, ByteView frame) = 0;
     virtual void loop_back(ByteView frame) = 0;
     virtual bool store_ring_sequence(std::uint64_t seq) = 0;
@@ -181,6 +182,7 @@ public:
 
 private:
     void multicast(ByteView frame) override;
+    void multicast_to(std::span<const NodeId> members, ByteView frame) override { transport_.multicast_to(members, frame); }
     void unicast(NodeId to, ByteView frame) override;
     void loop_back(ByteView frame) override;
     totem::Verdict deliver(NodeId from, ByteView message, bool foreign_order) override;
@@ -192,6 +194,7 @@ private:
     bool store_is_pending() override { return transport_.store_is_pending(); }
     std::uint64_t choose_ring_sequence(std::uint64_t least) override { return transport_.choose_ring_sequence(std::max({least, witness_.least_ring_seq(), least_ring_seq_})); }
     void token_visits(wire::Token& token, std::uint32_t stable) override;
+    bool all_members_relay() override { return sync_.all_relay(); }
     void peer_leaves(NodeId node) override { leases_.on_leave(node); }
     bool may_merge(NodeId node) override;
     bool may_interrupt_sync(NodeId node) override { return held_.may_interrupt(node, now_); }

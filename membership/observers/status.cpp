@@ -110,6 +110,8 @@ status::Counters counters_of(const node::Node& node, const transport::Counters& 
         {"mcast_sent", c.mcast_sent},
         {"mcast_received", c.mcast_received},
         {"mcast_retransmitted", c.mcast_retransmitted},
+        {"mcast_relayed", c.mcast_relayed},
+        {"relay_pauses", c.relay_pauses},
         {"retransmit_requests", c.retransmit_requests},
         {"tokens_received", c.tokens_received},
         {"tokens_retransmitted", c.tokens_retransmitted},

@@ -23,6 +23,11 @@ public:
     void look(node::Node& node, transport::Transport& transport, Instant now) {
         if (const std::uint64_t stalls = node.totem().stalls(); stalls != std::exchange(stalls_, stalls))
             transport.stalled();
+        // A commit token can be too long for a path too.
+        const totem::Counters& counters = node.totem().counters();
+        if (const std::uint64_t losses = counters.lossy_visits + counters.tokens_retransmitted;
+            losses != std::exchange(losses_, losses))
+            transport.missed();
         for (const auto& [id, peer] : node.heartbeats().peers()) {
             const bool loses = peer.loses_heartbeats_of(node.config().totem.self);
             if (loses) transport.doubt(id, now, peer.session_since);
@@ -33,7 +38,7 @@ public:
 
 private:
     Standstill standstill_;
-    std::uint64_t stalls_ = 0;
+    std::uint64_t stalls_ = 0, losses_ = 0;
 };
 
 }  // namespace motet

@@ -50,6 +50,7 @@ public:
 
 private:
     void multicast(ByteView frame) override { transport_->multicast(frame); }
+    void multicast_to(std::span<const NodeId> members, ByteView frame) override { transport_->multicast_to(members, frame); }
     void unicast(NodeId to, ByteView frame) override;
     void loop_back(ByteView frame) override { looped_.emplace_back(frame.begin(), frame.end()); }
     bool store_ring_sequence(std::uint64_t seq) override;

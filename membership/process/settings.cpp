@@ -43,6 +43,8 @@ node::Config node_config(const config::TotemSettings& s, const config::Snapshot&
     c.totem.adaptive_window = !in.written("totem.window_size"_key) && !in.written("totem.max_messages"_key);
     c.totem.quick_requests = !in.written("totem.miss_count_const"_key);
     c.totem.quick_rest = !in.written("totem.seqno_unchanged_const"_key);
+    const bool multicasts = s.transport == config::Transport::udp || s.transport == config::Transport::rdma;
+    c.totem.relay = multicasts ? totem::Config::Relay::never : totem::Config::Relay::when_busy;
     c.totem.netmtu = s.netmtu;
     c.totem.cancel_token_hold_on_retransmit = in.value("totem.cancel_token_hold_on_retransmit"_key);
     c.totem.block_unlisted = s.block_unlisted_ips;

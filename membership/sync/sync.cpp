@@ -122,6 +122,7 @@ void Sync::on_build(Member& from, ByteView body, bool foreign_order, Output& out
         to_do_ |= bit(service);
         if (service == kMotet) from.motet = true;
     }
+    from.relays = from.motet && (build->features & kRelays) != 0;
     from.heard = true;
     if (!all_heard()) return;
     if (to_do_ == 0)
@@ -196,6 +197,8 @@ bool Sync::complete() const { return begun_ && phase_ == Phase::idle && !stopped
 std::uint64_t Sync::dropped() const { return dropped_; }
 
 bool Sync::all_motet() const { return !members_.empty() && std::ranges::all_of(members_, &Member::motet); }
+
+bool Sync::all_relay() const { return std::ranges::all_of(members_, &Member::relays); }
 
 bool Sync::is_motet(NodeId member) const {
     return std::ranges::any_of(members_, [member](const Member& m) { return m.node == member && m.motet; });

@@ -14,10 +14,11 @@ namespace motet::sync {
 // Service ids of Corosync that take part in synchronisation, and ours. A node that lists kMotet runs Motet.
 inline constexpr std::uint32_t kCmap = 0, kCpg = 2, kQuorum = 3, kVotequorum = 5, kMotet = 31;
 
-// What a node states in its service build that it can do beyond Corosync. Every Motet node has all four, but a neighbour may
+// What a node states in its service build that it can do beyond Corosync. Every Motet node has the first four, but a neighbour may
 // still test them one by one: 1 heartbeats and leases, 2 the rules of a Motet ring, 4 waiting out inherited leases, and 8
 // renewing leases by the token. A bit never changes its meaning.
-inline constexpr std::uint32_t kOwnFeatures = 1 | 2 | 4 | 8;
+inline constexpr std::uint32_t kRelays = 16;  // It passes carriers on, which 0.8 does not.
+inline constexpr std::uint32_t kOwnFeatures = 1 | 2 | 4 | 8 | kRelays;
 
 // One synchronisation, for telling late answers of a service from present ones. Never 0.
 using Round = std::uint64_t;
@@ -60,6 +61,7 @@ public:
     std::string describe() const;
     // By the service builds of the present or last completed ring.
     bool all_motet() const;
+    bool all_relay() const;
     bool is_motet(NodeId member) const;
 
 private:
@@ -72,7 +74,7 @@ private:
     struct Member {
         NodeId node = 0;
         bool heard = false;                  // in the present phase
-        bool motet = false;
+        bool motet = false, relays = false;
     };
 
     void on_build(Member& from, ByteView body, bool foreign_order, Output& out);

@@ -31,6 +31,8 @@ struct Config {
     std::uint32_t window_size = "totem.window_size"_key.by_default();  // mcasts per rotation, whole ring
     std::uint32_t max_messages = "totem.max_messages"_key.by_default();  // mcasts per token visit
     bool adaptive_window = false;           // in a ring of Motet nodes only, congestion control in place of the two above
+    // `never`: the transport has a multicast of its own. `always`: only in tests, where rings are small and quiet.
+    enum class Relay : std::uint8_t { never, when_busy, always } relay = Relay::never;
     std::uint32_t netmtu = 1500;            // bytes; frame body is netmtu - 90
     bool cancel_token_hold_on_retransmit = false;
     bool block_unlisted = true;             // drop frames whose system_from is not in `nodes`

@@ -33,6 +33,12 @@ void Congestion::reset(std::size_t members) {
     since_loss_ = since_loss;
 }
 
+void Congestion::spread(std::size_t copies) {
+    window_ = std::max(window_ / copies, kLeast);
+    budget_ = std::max(budget_ / copies, kLeast);
+    fitting_ = decltype(fitting_){0};
+}
+
 void Congestion::count(std::size_t bytes, bool again, Instant now) {
     if (bytes_ == 0) first_frame_ = now;
     bytes_ += bytes;

@@ -36,7 +36,15 @@ public:
 
     // Bytes that this visit may send, and what is left of them.
     std::size_t budget() const { return budget_; }
-    std::size_t room() const { return budget_ - std::min(own_, budget_); }
+    std::size_t room() const { return room(budget_); }
+    std::size_t room(std::size_t budget) const { return budget - std::min(own_, budget); }
+    // Of the present rotation.
+    std::size_t bytes() const { return bytes_; }
+    std::size_t own_bytes() const { return own_; }
+    // The time of an empty rotation.
+    Duration base() const { return std::ranges::min(empty_.values); }
+    // Each frame leaves this node so many times from now on, where it has left once.
+    void spread(std::size_t copies);
     // A lost packet costs its whole frame, and a frame that has its number cannot be cut anew.
     std::size_t frame_max(std::size_t packet) const;
 
@@ -53,7 +61,6 @@ private:
     void count(std::size_t bytes, bool again, Instant now);
     bool overflowed() const;
     void fit(Duration took, Duration token);
-    Duration base() const { return std::ranges::min(empty_.values); }
 
     std::size_t window_, threshold_ = kMost, budget_;  // up to the threshold the window doubles
     unsigned recovering_ = 0;                          // rotations that still repeat what the last cut was for

@@ -1,6 +1,6 @@
 // The state behind Totem; docs/internals/totem.md explains the states and the fields of the token. One file per state holds what is done in it: ring.cpp
 // (the token of an operational or recovering ring), gather.cpp, commit.cpp, recovery.cpp; delivery.cpp stores and
-// delivers; retransmit.cpp repairs losses; totem.cpp dispatches.
+// delivers; retransmit.cpp repairs losses; carrying.cpp relays frames; totem.cpp dispatches.
 #pragma once
 #include <cstdint>
 #include <span>
@@ -13,12 +13,14 @@
 #include "libs/wire/mcast.h"
 #include "libs/wire/token.h"
 #include "membership/totem/assembly.h"
+#include "membership/totem/carrier.h"
 #include "membership/totem/congestion.h"
 #include "membership/totem/flow.h"
 #include "membership/totem/frame_pool.h"
 #include "membership/totem/node_set.h"
 #include "membership/totem/packing.h"
 #include "membership/totem/pieces.h"
+#include "membership/totem/relay.h"
 #include "membership/totem/rotation_timer.h"
 #include "membership/totem/sort_queue.h"
 #include "membership/totem/timers.h"
@@ -29,6 +31,8 @@ namespace motet::totem {
 
 class Core {
 public:
+    static constexpr std::size_t kNetmtuMin = 256;  // bytes; below, the frame's own headers leave no room to speak of
+
     // Every ring starts behind sequence number `ring_start`: 0, except in tests of the wrap.
     Core(const Config& config, std::uint64_t stored_ring_sequence, std::uint32_t ring_start = 0);
 
@@ -108,7 +112,7 @@ private:
     bool quick() const { return repairs() && config_.quick_rest; }
     bool paced() const { return among_motet_ && config_.adaptive_window && state_ == State::operational; }
     std::uint32_t allowance(const wire::Token& token, std::uint32_t backlog);
-    std::size_t byte_room() const { return paced() ? congestion_.room() : SIZE_MAX; }
+    std::size_t byte_room() const { return congestion_.room(std::min(paced() ? congestion_.budget() : SIZE_MAX, relay_.bytes_max())); }
     std::size_t frame_body_max() const;
     void send_merge_detect();
     void encode_merge_detect();
@@ -128,8 +132,18 @@ private:
     void token_overdue();
     void send_hold_cancel(bool overdue);
 
+    // carrying.cpp
+    std::size_t carrier_max() const;
+    bool judge_relay(const wire::Token& token, std::optional<Duration> away);
+    bool relays(const SendQueue& queue);
+    std::size_t relayed_body_max(const SendQueue& queue) const;
+    void board(ByteView frame);
+    void send_carrier(bool token_follows);
+    void on_carrier(const Carrier& carrier);
+
     // delivery.cpp
-    void on_mcast(ByteView frame);
+    // The frame as it is stored, if it is new.
+    const Frame* on_mcast(ByteView frame, bool relayed = false);
     void on_foreign(NodeId from, RingId ring);
     FramePtr copy_frame(const wire::Mcast& mcast, ByteView frame);
     void advance_aru(const SortQueue& store);
@@ -271,6 +285,12 @@ private:
     Flow flow_;
     Congestion congestion_;
     RotationTimer rotation_timer_;
+
+    // The relay.
+    bool relays_ = false;               // this ring is synchronised, and this node may relay its frames
+    std::uint32_t left_seq_ = 0;        // the token's `seq` when it last left
+    Relay relay_;
+    CarrierWriter carrier_;
 
     // Recovery.
     bool saved_ = false;                // old_ring_, o_aru_ and o_high_ are the snapshot of the old ring

@@ -6,38 +6,45 @@
 
 namespace motet::totem {
 
-void Core::on_mcast(ByteView bytes) {
+const Frame* Core::on_mcast(ByteView bytes, bool relayed) {
     const auto mcast = wire::decode_mcast(bytes);
     // A plain frame must leave room for the header of the frame that may have to carry it in recovery.
     if (!mcast || mcast->system_from != mcast->header.nodeid ||
         (!mcast->encapsulated() && bytes.size() > wire::kFrameMax - wire::kMcastHeaderSize)) {
         ++counters_.dropped_malformed;
-        return;
+        return nullptr;
     }
-    if (!listed(mcast->system_from)) return;
+    if (!listed(mcast->system_from)) return nullptr;
     ++counters_.mcast_received;
-    if (mcast->ring != ring_) return on_foreign(mcast->system_from, mcast->ring);
+    if (mcast->ring != ring_) {
+        on_foreign(mcast->system_from, mcast->ring);
+        return nullptr;
+    }
 
     const bool recovering = state_ == State::recovery;
     // In GATHER the last ring's frames still improve what this node can offer in recovery.
     const bool current = recovering || state_ == State::operational || (state_ == State::gather && ring_ == operational_ring_);
     if (!current || mcast->encapsulated() != recovering || !contains(memb_now(), mcast->system_from)) {
         ++counters_.dropped_state;
-        return;
+        return nullptr;
     }
     SortQueue& store = recovering ? recovery_ : regular_;
     if (!store.covers(mcast->seq)) {
         ++(wire::seq_lt(mcast->seq, store.base()) ? counters_.dropped_duplicate : counters_.dropped_out_of_window);
-        return;
+        return nullptr;
     }
     const bool known = store.find(mcast->seq) != nullptr;
-    congestion_.received(mcast->system_from, bytes.size(), known || store.misses(mcast->seq) >= miss_count(), now_);
+    // The window of a node that sends copies must not grow with what others relay, which takes the lines so much less time.
+    const std::size_t weight = relayed && (!relays_ || relay_.gives_way(now_)) ? bytes.size() / memb_now().size() : bytes.size();
+    congestion_.received(mcast->system_from, weight, known || store.misses(mcast->seq) >= miss_count(), now_);
     if (known) {
         ++counters_.dropped_duplicate;
-        return;
+        return nullptr;
     }
     pieces_.forget(mcast->seq);
-    const Frame& frame = store.insert(copy_frame(*mcast, bytes));
+    FramePtr copy = copy_frame(*mcast, bytes);
+    copy->relayed = relayed;
+    const Frame& frame = store.insert(std::move(copy));
     if (wire::seq_lt(high_seq_, frame.seq)) {
         high_seq_ = frame.seq;
         high_from_ = frame.from;
@@ -51,6 +58,7 @@ void Core::on_mcast(ByteView bytes) {
     }
     advance_aru(store);
     if (state_ == State::operational) deliver_ready();
+    return &frame;
 }
 
 void Core::on_foreign(NodeId from, RingId ring) {
@@ -70,6 +78,7 @@ FramePtr Core::copy_frame(const wire::Mcast& mcast, ByteView bytes) {
     frame->seq = mcast.seq;
     frame->encapsulated = mcast.encapsulated();
     frame->safe = mcast.guarantee == static_cast<std::uint32_t>(Guarantee::safe);
+    frame->relayed = false;
     frame->foreign_order = mcast.header.foreign_order;
     frame->size = static_cast<std::uint32_t>(bytes.size());
     std::copy(bytes.begin(), bytes.end(), frame->memory.get());
@@ -117,6 +126,8 @@ void Core::apply(Verdict verdict) {
         normal_queue_.restart();
     }
     motet_ring_ = among_motet_ = verdict == Verdict::synchronised_restart;
+    relays_ = among_motet_ && config_.relay != Config::Relay::never && out_->all_members_relay();
+    relay_ = Relay(memb_.size());
     if (!normal_queue_.empty()) release_hold();
 }
 

@@ -19,6 +19,7 @@ struct Frame {
     std::uint32_t seq = 0;
     bool encapsulated = false;
     bool safe = false;
+    bool relayed = false;               // It has come or left in a carrier.
     bool foreign_order = false;
     std::uint32_t size = 0, capacity = 0;
     std::unique_ptr<std::uint8_t[]> memory;

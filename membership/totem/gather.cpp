@@ -27,6 +27,9 @@ void Core::enter_gather() {
     discard_token_ = true;
     originated_ = has_spared_ = false;
     rest_.on_ring_broken();
+    carrier_.clear();
+    relays_ = false;
+    relay_ = Relay();
     proc_.add(config_.self);
     consensus_.clear();
     consensus_.add(config_.self);

@@ -16,7 +16,7 @@ const char* Core::broken_invariant() const {
     if (has_token && !contains(memb_now(), config_.self)) return "the node is no member of its ring";
     if (has_token && !contains(memb_now(), next_)) return "the token would go to a stranger";
     if (has_token && wire::seq_lt(high_seq_, my_aru_)) return "more is received than was numbered";
-    if (state_ != State::operational) return nullptr;
+    if (state_ != State::operational) return carrier_.empty() ? nullptr : "a carrier outlives its ring";
     if (wire::seq_lt(my_aru_, high_delivered_)) return "a frame behind a gap is delivered";
     if (wire::seq_lt(my_aru_, stable_)) return "a frame is stable that this node lacks";
     return nullptr;

@@ -31,7 +31,9 @@ public:
 
     // One copy of a frame to every configured node except this one.
     virtual void multicast(ByteView frame) = 0;
-    // A token or commit token to one node. `to` may be this node.
+    // The same for a frame that concerns only the members of the ring. The list ascends.
+    virtual void multicast_to(std::span<const NodeId> /*members*/, ByteView frame) { multicast(frame); }
+    // A token, commit token or carrier to one node. `to` may be this node.
     virtual void unicast(NodeId to, ByteView frame) = 0;
     // A copy of a multicast (join, merge detect, hold cancel) for this node itself: it must come back through
     // Totem::on_frame after the present call has returned, in sending order.
@@ -61,6 +63,9 @@ public:
 
     // The token of an operational ring is here, and leaves with the `lease` that it has afterwards. All members have the frames up to `stable`.
     virtual void token_visits(wire::Token&, std::uint32_t /*stable*/) {}
+
+    // Asked with a verdict: whether all members pass carriers on.
+    virtual bool all_members_relay() { return false; }
 
     // That node has said that it stops.
     virtual void peer_leaves(NodeId) {}

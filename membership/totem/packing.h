@@ -27,6 +27,7 @@ public:
 
     // How many frames the waiting bytes will fill.
     std::uint32_t backlog() const;
+    std::size_t pending() const { return static_cast<std::size_t>(pending_); }
     bool empty() const { return pending_ == 0; }
 
     struct Cut {

@@ -121,7 +121,7 @@ bool Core::carry(wire::Token& token, ByteView old) {
     frame->size = static_cast<std::uint32_t>(wire::kMcastHeaderSize + old.size());
     wire::write_mcast_header(mcast, frame->writable());
     std::copy(old.begin(), old.end(), frame->writable().begin() + wire::kMcastHeaderSize);
-    out_->multicast(recovery_.insert(std::move(frame)).bytes());
+    out_->multicast_to(memb_now(), recovery_.insert(std::move(frame)).bytes());
     ++counters_.mcast_sent;
     high_seq_ = token.seq;
     high_from_ = config_.self;
@@ -168,7 +168,7 @@ void Core::enter_operational() {
     }
     wta_send_ = wta_receive_ = true;
     // The last barrier of the old ring may just have been delivered, here only: its verdict is not the new ring's.
-    among_motet_ = false;
+    among_motet_ = relays_ = false;
     // Not before the last message of the old ring: one of a node that left may have waited for it.
     std::erase_if(senders_, [this](const Sender& sender) { return !contains(trans_, sender.node); });
     out_->regular(ring_, memb_, joined);

@@ -32,7 +32,7 @@ std::uint32_t Core::answer_requests(wire::Token& token, SortQueue& store, std::u
 // A queue that is too short drops the end of each burst, so each repeat begins with another piece.
 void Core::repeat(const Frame& frame, std::uint32_t repeats) {
     const std::size_t room = Piece::room(packet_);
-    if (!among_motet_ || room == 0 || frame.size <= packet_ || repeats % 4 == 1) return out_->multicast(frame.bytes());
+    if (!among_motet_ || room == 0 || frame.size <= packet_ || repeats % 4 == 1) return out_->multicast_to(memb_now(), frame.bytes());
     Piece piece{.sender = config_.self, .ring = ring_, .seq = frame.seq, .total = frame.size, .offset = 0, .bytes = {}};
     constexpr std::uint32_t kGoldenSection = 0x9E3779B9;    // of 2^32: its multiples spread evenly
     const std::size_t count = (frame.size + room - 1) / room, first = std::uint64_t{repeats * kGoldenSection} * count >> 32;
@@ -41,7 +41,7 @@ void Core::repeat(const Frame& frame, std::uint32_t repeats) {
         piece.bytes = frame.bytes().subspan(piece.offset, std::min<std::size_t>(room, frame.size - piece.offset));
         scratch_.clear();
         encode_piece(piece, scratch_);
-        out_->multicast(scratch_);
+        out_->multicast_to(memb_now(), scratch_);
     }
 }
 

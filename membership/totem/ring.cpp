@@ -34,7 +34,13 @@ void Core::on_token(ByteView frame) {
     if (state_ == State::operational && now_ >= token_from_) counters_.token_waits.note(now_ - token_from_);
     rest_.let_go();
     stop(Timer::repair);
-    congestion_.begin_visit(now_, rotation_timer_.returned(now_), config_.token);
+    const std::optional<Duration> away = rotation_timer_.returned(now_);
+    const bool gives_way = judge_relay(token, away);
+    congestion_.begin_visit(now_, away, config_.token);
+    if (gives_way) {
+        ++counters_.relay_pauses;
+        congestion_.spread(memb_.size() - 1);
+    }
     counters_.token_timeout = rotation_timer_.timeout();
     const std::uint32_t aru_before = last_aru_;
     last_aru_ = token.aru;
@@ -50,6 +56,7 @@ void Core::on_token(ByteView frame) {
     counters_.token_backlog += backlog;
     std::uint32_t allowed = allowance(token, backlog);
     const bool missed = !token.retransmit.empty() || token.aru != token.seq;     // another member may have answered already
+    counters_.lossy_visits += missed ? 1 : 0;
     const std::uint32_t repeated = answer_requests(token, store, allowed);
     const std::uint32_t asked = request_missing(token, store);
     counters_.mcast_retransmitted += repeated;
@@ -139,9 +146,10 @@ bool Core::may_number(const SortQueue& store, std::uint32_t seq, std::uint32_t a
 
 std::uint32_t Core::send_new(wire::Token& token, std::uint32_t allowed) {
     SendQueue& queue = wta_send_ ? sync_queue_ : normal_queue_;
+    const bool relayed = relays(queue);
     std::uint32_t sent = 0;
     for (; sent < allowed && !queue.empty() && byte_room() > 0; ++sent) {
-        const std::size_t body = std::min(queue.next_body_max(), frame_body_max());
+        const std::size_t body = std::min({queue.next_body_max(), frame_body_max(), relayed ? relayed_body_max(queue) : SIZE_MAX});
         FramePtr frame = pool_.take(wire::kMcastHeaderSize + body);
         const SendQueue::Cut cut = queue.cut(frame->writable().subspan(wire::kMcastHeaderSize, body));
         wire::Mcast mcast;
@@ -155,17 +163,22 @@ std::uint32_t Core::send_new(wire::Token& token, std::uint32_t allowed) {
         frame->seq = mcast.seq;
         frame->encapsulated = frame->foreign_order = false;
         frame->safe = cut.safe;
+        frame->relayed = relayed;
         frame->done.assign(cut.done.begin(), cut.done.end());
         for (std::size_t i = 0; i < cut.done.size(); ++i)
             if (cut.done[i].owner != 0 && (i + 1 == cut.done.size() || cut.done[i + 1].owner != cut.done[i].owner)) out_->numbered(cut.done[i]);
         frame->size = static_cast<std::uint32_t>(wire::kMcastHeaderSize + cut.size);
         congestion_.sent(frame->size, false, now_);
-        out_->multicast(regular_.insert(std::move(frame)).bytes());
+        const ByteView bytes = regular_.insert(std::move(frame)).bytes();
+        if (relayed) board(bytes);
+        else out_->multicast_to(memb_now(), bytes);
         ++counters_.mcast_sent;
+        counters_.mcast_relayed += relayed ? 1 : 0;
         high_seq_ = token.seq;
         high_from_ = config_.self;
         rest_.note_sender(config_.self, cut.safe);
     }
+    left_seq_ = token.seq;
     return sent;
 }
 
@@ -215,6 +228,7 @@ void Core::pass_on(wire::Token& token, bool forward) {
         send_kept_token();
         token_left();
     } else {
+        send_carrier(false);
         rest_.hold(now_ + config_.hold);
         restart(Timer::hold, config_.hold);
     }
@@ -235,6 +249,7 @@ void Core::send_kept_token() {
         token_left();
     }
     ++(state_ == State::commit ? counters_.commits_sent : counters_.tokens_sent);
+    send_carrier(true);
     out_->unicast(next_, kept_token_);
 }
 
@@ -273,6 +288,7 @@ void Core::resume_visit() {
         send_kept_token();
         restart(Timer::token_retransmit, repeat_after());
     }
+    send_carrier(false);
     deliver_ready();
 }
 

@@ -17,10 +17,9 @@ constexpr std::size_t kQueueBytes = 4u << 20;  // of each send queue, in whole f
 constexpr std::size_t kQueueWhileSyncing = kQueueBytes + (32u << 20);
 constexpr std::size_t kAdmittedLeast = 32u << 10;
 constexpr std::size_t kFrameLeast = 1400;      // bytes; the end of a visit's budget cuts no frame shorter
-constexpr std::size_t kNetmtuMin = 256;        // bytes; below, the frame's own headers leave no room to speak of
 
 std::size_t body_max(std::size_t netmtu) {
-    return std::clamp<std::size_t>(netmtu, kNetmtuMin, wire::kFrameMax) - 2 * wire::kMcastHeaderSize;
+    return std::clamp<std::size_t>(netmtu, Core::kNetmtuMin, wire::kFrameMax) - 2 * wire::kMcastHeaderSize;
 }
 
 }  // namespace
@@ -125,7 +124,7 @@ void Core::on_frame(ByteView frame, Instant now, Output& out) {
     }
     switch (header->type) {
         case wire::FrameType::orf_token: return on_token(frame);
-        case wire::FrameType::mcast: return on_mcast(frame);
+        case wire::FrameType::mcast: return void(on_mcast(frame));
         case wire::FrameType::merge_detect: return on_merge_detect(frame);
         case wire::FrameType::join: return on_join(frame);
         case wire::FrameType::commit_token: return on_commit_token(frame);
@@ -184,6 +183,7 @@ void Core::multicast_and_loop_back(ByteView frame) {
 }
 
 void Core::on_hold_cancel(ByteView frame) {
+    if (const std::optional<Carrier> carrier = decode_carrier(frame)) return on_carrier(*carrier);
     if (const std::optional<Piece> piece = decode_piece(frame)) return on_piece(*piece);
     const auto cancel = wire::decode_hold_cancel(frame);
     if (!cancel) {

@@ -45,6 +45,8 @@ struct Counters {
     std::uint64_t gather_entered = 0, commit_entered = 0, recovery_entered = 0, operational_entered = 0;
     std::uint64_t consensus_timeouts = 0, messages_delivered = 0, messages_submitted = 0, fragments_dropped = 0;
     std::uint64_t fail_to_receive = 0;
+    std::uint64_t mcast_relayed = 0, relay_pauses = 0;   // own frames that went to the next member only; times that the relay gave way
+    std::uint64_t lossy_visits = 0;                      // at which the token showed that some member lacks a frame
     std::uint64_t tokens_sent = 0, commits_sent = 0, merge_detects_sent = 0, hold_cancels_received = 0;
     std::uint64_t token_losses_in[4] = {};   // by State
     Instant token_received_at{};             // the last one that counted

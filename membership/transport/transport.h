@@ -101,6 +101,8 @@ public:
     // To every configured node but this one / to one other node. The bytes are copied.
     virtual void multicast(ByteView frame) = 0;
     virtual void unicast(NodeId to, ByteView frame) = 0;
+    // As multicast(), but a transport that sends copies sends them to these nodes only. The list ascends.
+    virtual void multicast_to(std::span<const NodeId> /*members*/, ByteView frame) { multicast(frame); }
     virtual void flush() = 0;
     // From now on multicasts leave these nodes out, as another transport serves them. The list ascends.
     virtual void leave_out(std::span<const NodeId>) {}
@@ -122,6 +124,8 @@ public:
     virtual std::size_t ip_packet_size() const { return 0; }
     // Has the link pinged soon, and returns how many of its pings have been answered so far.
     virtual std::uint64_t ping(NodeId, unsigned /*link*/) { return 0; }
+    // Some member has lacked a frame, or a token was repeated.
+    virtual void missed() {}
     // Some frame is sent again and again, and does not arrive.
     virtual void stalled() {}
     // The token has been repeated, and does not come.

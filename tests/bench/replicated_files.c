@@ -6,9 +6,9 @@
  * At each change of the group's members, the lowest one begins a round, and each member sends its state to all. A member is
  * in sync when it has all states of the round. A write creates, fills and renames a file, and waits for each of these.
  *
- * In:  a byte for each batch of writes, with their number.
- * Out: "quorate NOW 0|1", "changed NOW MEMBERS", "synced NOW MEMBERS", "wrote NOW DURATION". Times are nanoseconds of
- * CLOCK_MONOTONIC.
+ * In:  "w" for a batch of writes or "f" for a flood of long messages, and then a byte with their number.
+ * Out: "quorate NOW 0|1", "changed NOW MEMBERS", "synced NOW MEMBERS", "wrote NOW DURATION", "flooded NOW 0". Times are
+ * nanoseconds of CLOCK_MONOTONIC.
  */
 #include <corosync/cpg.h>
 #include <corosync/quorum.h>
@@ -21,10 +21,17 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { SECOND = 1000000000, STATE_MAX = 1 << 19, NAME_BYTES = 128, FILE_BYTES = 1024, STEPS_OF_A_WRITE = 3 };
+enum {
+    SECOND = 1000000000,
+    STATE_MAX = 1 << 19,
+    FLOOD_BYTES = 1 << 16,
+    NAME_BYTES = 128,
+    FILE_BYTES = 1024,
+    STEPS_OF_A_WRITE = 3
+};
 /* pmxcfs waits so long after a refused call. */
 enum { RETRY_US = 100000, TRIES = 900 };
-enum kind { ROUND, STATE, WRITE };
+enum kind { ROUND, STATE, WRITE, FLOOD };
 
 struct header {
     int64_t kind, round;
@@ -33,7 +40,7 @@ struct header {
 static cpg_handle_t cpg;
 static unsigned self, leader;
 static size_t state_bytes, members, states;
-static int64_t round_, write_began, steps_left;
+static int64_t round_, write_began, steps_left, flood_left;
 /* Callbacks only note what is to be sent, so that they never wait. */
 static int owes_round, owes_state, owes_step;
 
@@ -58,6 +65,7 @@ static void on_message(cpg_handle_t, const struct cpg_name*, uint32_t from, uint
     if (header.kind == ROUND && from == leader) round_ = header.round, states = 0, owes_state = 1;
     if (header.kind == STATE && header.round == round_ && ++states == members) note("synced", (int64_t)members);
     if (header.kind == WRITE && from == self) on_step();
+    if (header.kind == FLOOD && header.round == 0) note("flooded", 0);
 }
 
 static void on_members(cpg_handle_t, const struct cpg_name*, const struct cpg_address* all, size_t count,
@@ -95,6 +103,10 @@ static void send_what_is_owed(void) {
     if (owes_state) send_one(STATE, round_, state_bytes);
     if (owes_step) send_one(WRITE, 0, steps_left % STEPS_OF_A_WRITE == 2 ? NAME_BYTES + FILE_BYTES : NAME_BYTES);
     owes_round = owes_state = owes_step = 0;
+    while (flood_left > 0) {
+        send_one(FLOOD, --flood_left, FLOOD_BYTES);
+        cpg_dispatch(cpg, CS_DISPATCH_ALL);
+    }
 }
 
 int main(int argc, char** argv) {
@@ -118,14 +130,17 @@ int main(int argc, char** argv) {
         if (fds[0].revents && cpg_dispatch(cpg, CS_DISPATCH_ALL) != CS_OK) break;
         if (fds[1].revents && quorum_dispatch(quorum, CS_DISPATCH_ALL) != CS_OK) break;
         if (fds[2].revents) {
-            unsigned char writes = 0;
-            if (read(STDIN_FILENO, &writes, 1) != 1) break;
+            unsigned char command[2] = {};
+            if (read(STDIN_FILENO, command, sizeof command) != sizeof command) break;
+            const unsigned char writes = command[0] == 'w' ? command[1] : 0;
+            flood_left = command[0] == 'f' ? command[1] : 0;
             steps_left = (int64_t)writes * STEPS_OF_A_WRITE;
             write_began = now();
             owes_step = writes != 0;
         }
         fflush(stdout);
         send_what_is_owed();
+        fflush(stdout);
     }
     return 0;
 }

@@ -4,6 +4,9 @@
 Each run starts all nodes, lets one client and then all of them write, heals a split that has cut a third off, and stops one node.
 A step lasts until each client that is concerned is quorate and has the states of all others. Its packets and processor time are
 those of all engines together, until that has lasted. Engines take turns. Needs root and a quiet machine.
+
+With --line each node sends over a line of that rate, so that the lines are the limit and not the processors that all nodes share, as on
+separate machines. Such a run has no heal and no stop.
 """
 import argparse
 import contextlib
@@ -27,6 +30,8 @@ WRITES = ("one writes", "all write")
 COSTS = ("k packets", "processor s", "s")
 WRITE_COSTS = ("packets", "processor ms", "ms")
 WRITES_OF_ONE, WRITES_OF_EACH = 30, 4
+FLOOD = "one floods"
+SETTLE = 5.0  # seconds in which libknet measures its paths
 
 Figures = dict[str, float]
 
@@ -42,6 +47,7 @@ class Replica:
         self.quorate, self.synced_with, self.changed = False, 0, 0.0
         self.losses_of_quorum = 0
         self.writes: list[float] = []
+        self.flooded = 0.0
 
     def read(self) -> None:
         text = self.path.read_text()
@@ -51,6 +57,9 @@ class Replica:
             if what == "wrote":
                 self.writes.append(int(value) / 1e6)
                 continue
+            if what == "flooded":
+                self.flooded = int(at) / 1e9
+                continue
             self.changed = int(at) / 1e9
             if what == "quorate":
                 self.losses_of_quorum += self.quorate and value == "0"
@@ -58,11 +67,14 @@ class Replica:
             else:
                 self.synced_with = int(value) if what == "synced" else 0
 
-    def write(self, count: int) -> None:
+    def tell(self, command: str, count: int) -> None:
         assert self.process.stdin is not None
-        self.writes = []
-        self.process.stdin.write(chr(count))
+        self.process.stdin.write(command + chr(count))
         self.process.stdin.flush()
+
+    def write(self, count: int) -> None:
+        self.writes = []
+        self.tell("w", count)
 
 
 def wait_until(what: str, replicas: Sequence[Replica], holds: Callable[[Replica], bool], pause: float) -> None:
@@ -123,6 +135,23 @@ def writes(name: str, cluster: Cluster, writers: Sequence[Replica], count: int) 
     return {f"{name}, {cost}": value for cost, value in zip(WRITE_COSTS, values)}
 
 
+def flood(cluster: Cluster, replicas: Sequence[Replica], count: int) -> Figures:
+    """The figures of so many long messages of the first node, until all nodes have them."""
+    meter, since = Meter(cluster, cluster.n), time.monotonic()
+    replicas[0].tell("f", count)
+    wait_until("the flood has not ended", replicas, lambda one: one.flooded > since, 0.05)
+    packets, seconds = meter.costs()
+    values = (packets, seconds * 1000, (max(one.flooded for one in replicas) - since) * 1000)
+    return {f"{FLOOD}, {cost}": value for cost, value in zip(WRITE_COSTS, values)}
+
+
+def shape(cluster: Cluster, rate: str) -> None:
+    """The queue is long enough for all that a node sends at once, as that of a network card is."""
+    for node in cluster.nodes:
+        command = ["tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", rate, "burst", "1600", "limit", "8m"]
+        subprocess.run([*node.entry(), *command], check=True, timeout=30)
+
+
 def one_run(engine: str, size: int, options: argparse.Namespace, figures: Figures) -> None:
     """Fills in what it gets to."""
     kind, transport = ENGINES[engine]
@@ -135,8 +164,16 @@ def one_run(engine: str, size: int, options: argparse.Namespace, figures: Figure
             node.start()
             replicas.append(Replica(cluster, node.number, options.state_kib * 1024))
         figures |= step("start", meter, since, replicas)
+        if options.line:
+            shape(cluster, options.line)
+        if options.line or options.only_writes:
+            time.sleep(SETTLE)
         figures |= writes("one writes", cluster, replicas[-1:], WRITES_OF_ONE)
-        figures |= writes("all write", cluster, replicas, WRITES_OF_EACH)
+        figures |= writes("all write", cluster, replicas, options.writes)
+        if options.flood:
+            figures |= flood(cluster, replicas, options.flood)
+        if options.line or options.only_writes:
+            return
 
         majority, rest = replicas[: size * 2 // 3], range(size * 2 // 3 + 1, size + 1)
         before = sum(one.losses_of_quorum for one in majority)
@@ -171,6 +208,10 @@ def main() -> int:
     parser.add_argument("--turns", type=int, default=5)
     parser.add_argument("--heals", type=int, default=1, help="in each run; the figures are those of the last")
     parser.add_argument("--state-kib", type=int, default=128, help="what each client sends at a change of members")
+    parser.add_argument("--writes", type=int, choices=range(1, 128), default=WRITES_OF_EACH, metavar="N", help="of each node")
+    parser.add_argument("--flood", type=int, choices=range(128), default=0, metavar="N", help="so many messages of 64 KiB from one node")
+    parser.add_argument("--line", metavar="RATE", help="as tc takes it, such as 4mbit")
+    parser.add_argument("--only-writes", action="store_true", help="no heal and no stop")
     options = parser.parse_args()
     with contextlib.suppress(StopIteration):
         print(next(line for line in Path("/proc/cpuinfo").read_text().splitlines() if line.startswith("model name")))
@@ -183,8 +224,9 @@ def main() -> int:
             except (Late, subprocess.TimeoutExpired, RuntimeError) as error:
                 print(f"{size} nodes, {engine}: {error}")
             print(f"{size} nodes, {engine}:", "; ".join(f"{name} {value:.3g}" for name, value in figures.items()), flush=True)
-    print_table(runs, STEPS, COSTS)
-    print_table(runs, WRITES, WRITE_COSTS)
+    if not (options.line or options.only_writes):
+        print_table(runs, STEPS, COSTS)
+    print_table(runs, WRITES + (FLOOD,) * bool(options.flood), WRITE_COSTS)
     return int(any(run.get("lost quorum") for (_, engine), some in runs.items() if engine != "corosync" for run in some))
 
 

@@ -130,6 +130,7 @@ cluster_scripts = \
 	tests/integration/transports/lost_frames.py \
 	tests/integration/transports/names_ahead.py \
 	tests/integration/transports/both_transports.py \
+	tests/integration/transports/relay.py \
 	tests/integration/transports/second_link.py \
 	tests/integration/transports/shrinking_path.py \
 	tests/integration/transports/small_path.py \

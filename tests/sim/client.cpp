@@ -2,6 +2,7 @@
 #include "tests/sim/client.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "tests/sim/content.h"
 #include "tests/sim/observer.h"
@@ -45,7 +46,7 @@ std::uint32_t Client::pump(Worker& worker, bool ready, Observer& observer, Histo
         retry_ = false;
         return 3000;
     }
-    while (!waiting_ && !ops_.empty()) {
+    while (!waiting_ && awaited_ == kNone && !ops_.empty()) {
         const Op& op = ops_.front();
         if (!ready) return 2000;
         if (op.kind == Op::Kind::finalize && conn_ == 0) {
@@ -103,6 +104,7 @@ bool Client::send(Worker& worker, Observer& observer, Instant now) {
     const Bytes content = make_content(id, static_cast<std::uint32_t>(op.size), observer.tag(id));
     const client::MulticastRequest fixed{op.safe ? 3u : 2u, static_cast<std::uint32_t>(op.size)};
     --op.count;
+    if (op.awaited && !op.with_reply && !refused) awaited_ = id;
     if (op.with_reply) {
         message_ = id;
         call(worker, client::Request::multicast_sync, record(fixed, content));
@@ -200,6 +202,7 @@ void Client::replied(std::uint64_t request, std::uint32_t error, Observer& obser
 }
 
 void Client::dropped(Observer& observer) {
+    awaited_ = kNone;
     if (life_ < kGone) observer.life_ends(life_);
     conn_ = 0;
     life_ = kNone;
@@ -209,10 +212,14 @@ void Client::dropped(Observer& observer) {
     message_ = kNone;
 }
 
-void Client::happened(const History& history) {
-    if (life_ >= kGone || history.lives[life_].end != Life::End::left) return;
+bool Client::happened(const History& history) {
+    if (life_ >= kGone) return false;
+    const Life& life = history.lives[life_];
+    if (life.end != Life::End::left && !life.delivered.contains(awaited_)) return false;
+    awaited_ = kNone;
+    if (life.end != Life::End::left) return true;
     life_ = kNone;
-    standing_ = Standing::unjoined;
+    return std::exchange(standing_, Standing::unjoined) != Standing::unjoined;
 }
 
 std::string Client::describe() const {

@@ -16,7 +16,7 @@ struct Op {
     enum class Kind : std::uint8_t { join, leave, finalize, multicast, parts } kind;
     std::string group{};
     std::uint64_t size = 0, count = 1, part = 0;
-    bool safe = false, with_reply = false, marker = false;
+    bool safe = false, with_reply = false, marker = false, awaited = false;
 };
 
 class Worker;
@@ -34,7 +34,8 @@ public:
     void replied(std::uint64_t request, std::uint32_t error, Observer& observer, History& history);
     // The connection is gone: crash of the node or its worker, disconnect, finalize.
     void dropped(Observer& observer);
-    void happened(const History& history);
+    // True: it may have a call to make now.
+    bool happened(const History& history);
 
     NodeId node() const { return node_; }
     std::uint32_t conn() const { return conn_; }
@@ -62,6 +63,7 @@ private:
     wire::cpg_client::Request asked_{};
     std::uint64_t requests_ = 0;
     std::uint32_t message_ = kNone;     // that awaits a reply, or is being sent in parts
+    std::uint32_t awaited_ = kNone;     // the message before whose delivery no further call is made
     std::uint64_t offset_ = 0;          // of the next part
     std::string group_;
     Bytes content_;

@@ -13,14 +13,16 @@ class Drawing {
 public:
     explicit Drawing(std::uint64_t seed) : chance_(seed, 3), more_(seed, 4), last_(seed, 5) { plan_.seed = seed; }
 
-    Plan draw() {
+    Plan draw(bool busy = false) {
         cluster();
+        if (busy) many_nodes();
         applications();
         if (!chance_.percent(10)) faults();
         if (chance_.percent(30)) alone();
         if (more_.percent(50)) machines();
         if (last_.percent(30)) successors();
         if (last_.percent(20)) new_keys();
+        if (busy) crowds();
         std::stable_sort(plan_.steps.begin(), plan_.steps.end(), [](const Step& a, const Step& b) { return a.at_us < b.at_us; });
         plan_.end_us = std::max(length_us_, plan_.steps.back().at_us) + 50000;
         return std::move(plan_);
@@ -50,6 +52,35 @@ private:
         if (chance_.percent(30)) plan_.link.reorder = static_cast<std::uint32_t>(chance_.below(100000)), plan_.link.reorder_us = static_cast<std::uint32_t>(chance_.between(200, 20000));
         length_us_ = chance_.between(1500, 5000) * 1000;
         groups_ = static_cast<std::uint32_t>(chance_.between(1, 2));
+    }
+
+    void many_nodes() {
+        plan_.nodes = static_cast<std::uint32_t>(chance_.between(4, chance_.percent(50) ? 8 : 16));
+        plan_.clients_per_node = groups_ = 1;
+        plan_.token_ms = plan_.nodes > 8 ? 1000 : 500;
+        if (chance_.percent(50)) plan_.netmtu = 65536;
+        if (chance_.percent(30)) plan_.link.mbit = chance_.percent(50) ? 100 : 1000, plan_.link.queue_kib = 64;
+    }
+
+    // Most nodes write at once, or a few flood, just as a fault strikes.
+    void crowds() {
+        std::vector<std::int64_t> times;
+        for (const Step& step : plan_.steps)
+            if (step.client == 0) times.push_back(step.at_us);
+        times.push_back(some_time());
+        for (int n = 0; n < 4; ++n) {
+            const bool floods = chance_.percent(30);
+            const std::uint64_t safe = chance_.percent(25) ? kFlagSafe : 0;
+            const std::int64_t from_us = std::max<std::int64_t>(0, times[chance_.below(times.size())] - chance_.between(0, 10'000));
+            for (std::uint32_t node = 1; node <= plan_.nodes; ++node) {
+                if (!chance_.percent(floods ? 20 : 90)) continue;
+                Step& s = add(from_us, Act::multicast, node);
+                s.client = 1;
+                s.a = static_cast<std::uint64_t>(floods ? chance_.between(8000, 60'000) : chance_.between(100, 3000));
+                s.b = static_cast<std::uint64_t>(chance_.between(2, 6));
+                s.c = safe | (floods ? 0 : kFlagAwaited);
+            }
+        }
     }
 
     Step& add(std::int64_t at_us, Act act, std::uint32_t node = 0) {
@@ -331,11 +362,14 @@ void share_losses(Plan& plan, bool raise) {
 
 }  // namespace
 
+Plan draw_busy(std::uint64_t seed) { return Drawing(seed).draw(true); }
+
 Plan draw_plan(std::uint64_t seed) {
-    Prng chance(seed, 12), links(seed, 22), long_frames(seed, 23);
+    Prng chance(seed, 12), links(seed, 22), long_frames(seed, 23), relay(seed, 24);
     const bool over_knet = seed < kRollbackSeeds && (seed >= kKnetSeeds || seed % 11 == 10);
     Plan plan = seed < kRollbackSeeds && long_frames.percent(4) ? draw_long_frames(seed)
                 : seed < kRollbackSeeds && long_frames.percent(10) ? draw_graph(seed)
+                : seed < kRollbackSeeds && relay.percent(4)     ? draw_busy(seed)
                 : over_knet && links.percent(50)                ? draw_knet(seed)
                                                                 : draw_kind(seed);
     if (over_knet && plan.link.knet == 0) {
@@ -349,6 +383,7 @@ Plan draw_plan(std::uint64_t seed) {
     plan.quick_rest = chance.percent(50);
     plan.boots |= chance.percent(50);
     if (chance.percent(33)) plan.read_us = 20'000;
+    if (relay.percent(33)) plan.relay = 2;
     plan.outdated = chance.percent(30);
     return plan;
 }

@@ -111,6 +111,9 @@ struct Figures {
     std::uint64_t fail_to_receive = 0, retransmits = 0, overflow = 0, virtual_ms = 0, sync_interrupted = 0, big = 0;
     std::uint64_t one_way = 0, stepped_aside = 0, merges = 0, disconnected = 0, ended = 0;
     std::uint64_t taken_over = 0, given_again = 0, owed_quorum = 0, new_keys = 0, moves = 0, refused_frames = 0, unanswered = 0;
+    std::uint64_t relayed = 0, relay_pauses = 0;
+    // Of the messages of the plan: from the first call to the last delivery, and the mean time until the last process has one.
+    std::uint64_t flow_us = 0, to_all_us = 0;
     std::uint64_t packet_size = 0;              // of knet at the end of the plan, at the node with the smallest
     std::uint64_t renewed = 0, limited = 0, mistaken = 0;     // links of knet; its packets; those that it took for duplicates
     // At the end of the plan: whether a quorum reaches each other; the quorate nodes, and how many of them have lacked quorum since

@@ -43,12 +43,11 @@ void Knet::configure(const transport::KnetConfig& config) {
     links_.configure(config);
 }
 
-void Knet::send(NodeId to, ByteView frame) {
+void Knet::send(NodeId to, ByteView frame, std::span<const NodeId> members) {
     if (frame.size() > wire::kFrameMax || frame.size() < wire::kHeaderSize) return;
-    if (!(to == 0 ? links_.reaches_any() : links_.reaches(to))) return;
     ++counters_.datagrams_sent;
     counters_.bytes_sent += frame.size();
-    library_.send(to, std::make_shared<const Bytes>(frame.begin(), frame.end()), clock_.now());
+    library_.send(to, std::make_shared<const Bytes>(frame.begin(), frame.end()), clock_.now(), members);
 }
 
 void Knet::on_packet(const Packet& packet) {

@@ -16,8 +16,9 @@ public:
 
     Knet(const transport::KnetConfig& config, Libknet::Send send, Watch watch, const EventQueue& clock, std::uint64_t seed);
 
-    void multicast(ByteView frame) override {
-        if (links_.reaches_any()) send(0, frame);
+    void multicast(ByteView frame) override { multicast_to({}, frame); }
+    void multicast_to(std::span<const NodeId> members, ByteView frame) override {
+        if (links_.reaches_any()) send(0, frame, members);
     }
     void unicast(NodeId to, ByteView frame) override {
         if (links_.reaches(to)) send(to, frame);
@@ -42,7 +43,7 @@ private:
     std::size_t data_mtu() override { return library_.data_mtu(); }
     void carry_out(const Order& order) override;
     void configure(const transport::KnetConfig& config);
-    void send(NodeId to, ByteView frame);
+    void send(NodeId to, ByteView frame, std::span<const NodeId> members = {});
 
     const EventQueue& clock_;
     Watch watch_;

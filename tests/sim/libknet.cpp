@@ -88,8 +88,11 @@ Sent Libknet::transmit(NodeId to, Link& link, Packet packet) {
 }
 
 // One row of numbers serves all nodes. An error ends the frame for all further links and nodes.
-void Libknet::send(NodeId to, const Frame& frame, Instant now) {
-    const auto gets = [to](const auto& each) { return (to == 0 || to == each.first) && !each.second.in_use.empty(); };
+void Libknet::send(NodeId to, const Frame& frame, Instant now, std::span<const NodeId> only) {
+    const auto gets = [&](const auto& each) {
+        const bool named = to != 0 ? to == each.first : only.empty() || std::ranges::contains(only, each.first);
+        return named && !each.second.in_use.empty();
+    };
     if (std::ranges::none_of(hosts_, gets)) return;
     if (++number_ == 0) ++number_;
     if (number_ % kFramesPerPing == 0) ping_all(false, now);

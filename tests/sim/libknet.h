@@ -44,7 +44,7 @@ public:
     void on_time(Instant now);
     Frame receive(const Packet& packet, Instant now);
     // To node 0: to all.
-    void send(NodeId to, const Frame& frame, Instant now);
+    void send(NodeId to, const Frame& frame, Instant now, std::span<const NodeId> only = {});
 
     // These calls take its lock for writing.
     void add_link(LinkId id, std::uint8_t priority, Instant now);

@@ -16,7 +16,9 @@ tests_sim_libs = membership/transport/knet/core/libknetcore.la $(udps_objects) m
 check_LTLIBRARIES += tests/sim/libsim.la
 tests_sim_libsim_la_SOURCES = $(tests_sim_sources)
 
-check_PROGRAMS += tests/sim/sim tests/sim/sim_count tests/sim/sim_mutants
+check_PROGRAMS += tests/sim/sim tests/sim/sim_count tests/sim/sim_mutants tests/sim/sim_speed
+tests_sim_sim_speed_SOURCES = tests/sim/main/sim_speed.cpp
+tests_sim_sim_speed_LDADD = tests/sim/libsim.la $(tests_sim_libs)
 tests_sim_sim_count_SOURCES = tests/sim/main/sim_count.cpp
 tests_sim_sim_count_LDADD = tests/sim/libsim.la $(tests_sim_libs)
 tests_sim_sim_SOURCES = tests/sim/main/sim.cpp

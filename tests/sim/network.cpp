@@ -6,8 +6,8 @@
 namespace motet::sim {
 
 Network::Network(const Plan& plan, EventQueue& queue)
-    : nodes_(plan.nodes), profile_(plan.link), queue_(queue), chance_(plan.seed, 1), links_((plan.nodes + 1) * (plan.nodes + 1)),
-      component_(plan.nodes + 1, 0), deaf_(plan.nodes + 1, false), card_free_(plan.nodes + 1) {
+    : plan_(plan), nodes_(plan.nodes), profile_(plan.link), queue_(queue), chance_(plan.seed, 1), links_((plan.nodes + 1) * (plan.nodes + 1)),
+      component_(plan.nodes + 1, 0), deaf_(plan.nodes + 1, false), card_free_(plan.nodes + 1), busy_until_(plan.nodes + 1) {
     for (Link& l : links_) l.loss = profile_.loss;
     interfaces_.assign(nodes_ + 1, {profile_.mtu, profile_.mtu, profile_.mtu});
     if (profile_.two != 0) two_links_.emplace(plan);
@@ -18,8 +18,17 @@ bool Network::blocks(NodeId from, NodeId to, std::size_t bytes, bool multicast) 
     return link(from, to).mtu != 0 && bytes > link(from, to).mtu;
 }
 
+void Network::spend(NodeId node, std::uint32_t ns, std::size_t bytes) {
+    busy_until_[node] = busy_until(node) + Duration{static_cast<std::int64_t>(ns + bytes / (kPacket + 1) * plan_.packet_ns)};
+}
+
+void Network::encipher(NodeId node, std::size_t bytes) {
+    busy_until_[node] = busy_until(node) + Duration{static_cast<std::int64_t>((bytes + kPacket - 1) / kPacket * plan_.cipher_ns)};
+}
+
 void Network::send(NodeId from, NodeId to, const Frame& frame, bool multicast) {
     ++frames_;
+    spend(from, plan_.send_ns, frame->size());
     if (frame->size() > wire::kFrameMax || blocks(from, to, frame->size(), multicast)) return;
     if (two_links_ && !two_links_->passes(from, to, wire::role_of(*frame), queue_.now())) return;
     pass(from, frame->size(), {Event::Kind::frame, to, 0, frame});
@@ -51,18 +60,21 @@ bool Network::pass(NodeId from, std::size_t bytes, const Event& event) {
 
 std::optional<Instant> Network::transmit(NodeId from, NodeId to, std::uint32_t number, std::size_t bytes) {
     Link& l = link(from, to);
-    if (profile_.mbit == 0) return chance_.per_million(l.loss) ? std::nullopt : std::optional(queue_.now());
+    if (profile_.mbit == 0) return chance_.per_million(l.loss) ? std::nullopt : std::optional(busy_until(from));
     const auto takes = [](std::size_t size, std::uint32_t mbit) { return Duration{static_cast<std::int64_t>(size * 8000 / mbit)}; };
     const std::uint32_t port_mbit = to == 2 && profile_.narrow_mbit != 0 ? profile_.narrow_mbit : profile_.mbit;
+    const std::uint32_t card_mbit = from == 2 && profile_.narrow_up_mbit != 0 ? profile_.narrow_up_mbit : profile_.mbit;
+    // Among machines that are timed, all senders share the port's queue.
+    Instant& port_free = link(plan_.has_machines() ? 0 : from, to).port_free.at(number);
     bool whole = true;
     for (std::size_t at = 0; at < bytes; at += kPacket) {
         const std::size_t size = std::min(kPacket, bytes - at) + kHeaders;
-        const Instant at_port = card_free_[from].at(number) = std::max(card_free_[from].at(number), queue_.now()) + takes(size, profile_.mbit);
-        const Instant passed = std::max(l.port_free.at(number), at_port) + takes(size, port_mbit);
+        const Instant at_port = card_free_[from].at(number) = std::max(card_free_[from].at(number), busy_until(from)) + takes(size, card_mbit);
+        const Instant passed = std::max(port_free, at_port) + takes(size, port_mbit);
         if (chance_.per_million(l.loss) || passed - at_port > takes(std::size_t{profile_.queue_kib} << 10, port_mbit)) whole = false;
-        else l.port_free.at(number) = passed;
+        else port_free = passed;
     }
-    return whole ? std::optional(l.port_free.at(number)) : std::nullopt;
+    return whole ? std::optional(port_free) : std::nullopt;
 }
 
 void Network::arrive(NodeId from, const Event& event, Instant sent) {

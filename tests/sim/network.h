@@ -28,6 +28,11 @@ public:
     // To the node itself: never lost, always in order.
     void send_self(NodeId node, std::uint64_t generation, const Frame& frame);
 
+    // In a plan with machines: what a node sends leaves when its processor has got to it.
+    void receive(NodeId node, std::size_t bytes) { spend(node, plan_.receive_ns, bytes), encipher(node, bytes); }
+    void encipher(NodeId node, std::size_t bytes);
+    Instant busy_until(NodeId node) const { return std::max(busy_until_[node], queue_.now()); }
+
     void partition(const std::vector<std::vector<std::uint32_t>>& components);
     void cut(NodeId from, NodeId to, bool blocked);
     void set_loss(NodeId from, NodeId to, std::uint32_t per_million);   // to 0: all
@@ -61,6 +66,9 @@ private:
     bool pass(NodeId from, std::size_t bytes, const Event& event);
     void arrive(NodeId from, const Event& event, Instant sent);
 
+    void spend(NodeId node, std::uint32_t ns, std::size_t bytes);
+
+    const Plan& plan_;
     std::uint32_t nodes_;
     LinkProfile profile_;
     EventQueue& queue_;
@@ -71,6 +79,7 @@ private:
     std::vector<bool> deaf_;
     std::vector<std::array<Instant, kKnetLinks>> card_free_;
     std::vector<std::array<std::uint32_t, kKnetLinks>> interfaces_;
+    std::vector<Instant> busy_until_;
     std::uint64_t frames_ = 0;
 };
 

@@ -67,6 +67,8 @@ constexpr Setting kSettings[] = {{"nodes", &Plan::nodes}, {"clients", &Plan::cli
                                  {"device", &Plan::device}, {"first-seq", &Plan::first_seq}, {"disk", &Plan::disk_ms},
                                  {"witness", &Plan::witness_us}, {"prefer", &Plan::prefer}, {"boots", &Plan::boots}, {"cold", &Plan::cold},
                                  {"supervised", &Plan::supervised}, {"fencers", &Plan::fencers}, {"quick-rest", &Plan::quick_rest},
+                                 {"wake-ns", &Plan::wake_ns}, {"receive-ns", &Plan::receive_ns}, {"send-ns", &Plan::send_ns}, {"packet-ns", &Plan::packet_ns},
+                                 {"cipher-ns", &Plan::cipher_ns}, {"relay", &Plan::relay}, {"as-corosync", &Plan::as_corosync},
                                  {"read-delay", &Plan::read_us}, {"outdated", &Plan::outdated}};
 struct LinkSetting {
     const char* name;
@@ -74,7 +76,7 @@ struct LinkSetting {
 };
 constexpr LinkSetting kLinkSettings[] = {{"loss", &LinkProfile::loss}, {"duplicate", &LinkProfile::duplicate}, {"reorder", &LinkProfile::reorder},
                                          {"delay", &LinkProfile::delay_us}, {"jitter", &LinkProfile::jitter_us}, {"reorder-delay", &LinkProfile::reorder_us},
-                                         {"mbit", &LinkProfile::mbit}, {"narrow", &LinkProfile::narrow_mbit}, {"queue", &LinkProfile::queue_kib},
+                                         {"mbit", &LinkProfile::mbit}, {"narrow", &LinkProfile::narrow_mbit}, {"narrow-up", &LinkProfile::narrow_up_mbit}, {"queue", &LinkProfile::queue_kib},
                                          {"two", &LinkProfile::two}, {"knet", &LinkProfile::knet}, {"mode", &LinkProfile::mode},
                                          {"clear", &LinkProfile::clear}, {"mtu", &LinkProfile::mtu}, {"knet-mtu", &LinkProfile::knet_mtu}};
 
@@ -170,6 +172,7 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
         for (; i < words.size(); ++i) {
             if (words[i] == "safe") s.c |= kFlagSafe;
             else if (words[i] == "sync") s.c |= kFlagSync;
+            else if (words[i] == "awaited") s.c |= kFlagAwaited;
             else return false;
         }
         break;
@@ -319,6 +322,7 @@ std::string to_text(const Step& s) {
         out << ' ' << s.node << '.' << s.client << ' ' << s.a << ' ' << s.b;
         if (s.c & kFlagSafe) out << " safe";
         if (s.c & kFlagSync) out << " sync";
+        if (s.c & kFlagAwaited) out << " awaited";
         break;
     }
     return out.str();

@@ -73,7 +73,7 @@ enum class Act : std::uint8_t {
     parts,           // node.client: a bytes in all, b bytes per part, c flags
 };
 enum class TokenChange : std::uint8_t { file, cmap, reload };   // from the next start on; until the next start; both
-inline constexpr std::uint32_t kFlagSafe = 1, kFlagSync = 2;   // SAFE; with a reply (zero-copy send)
+inline constexpr std::uint32_t kFlagSafe = 1, kFlagSync = 2, kFlagAwaited = 4;   // SAFE; with a reply (zero-copy send); the next call waits for its delivery
 
 // A step may wait for a situation of a node once its time has come.
 enum class When : std::uint8_t { always, synchronising, gather, commit, recovery, operational, sending, counted, reading, trying, applying, switching, voting };
@@ -93,6 +93,7 @@ struct LinkProfile {
     std::uint32_t delay_us = 60, jitter_us = 40, reorder_us = 2000;
     // Lines with a rate: each node's card, which never drops, then a switch port with a queue. `loss` is then that of each packet.
     std::uint32_t mbit = 0, narrow_mbit = 0, queue_kib = 128;   // 0: no limit; of the port to node 2, if it is slower
+    std::uint32_t narrow_up_mbit = 0;                      // of the card of node 2, if it is slower
     std::uint32_t two = 0;                                 // 1: there are two links, and udps chooses between them
     std::uint32_t knet = 0, mode = 0, clear = 0;           // so many links of knet; passive, active or rr; 1: without encryption
     std::uint32_t mtu = 1500, knet_mtu = 0;                // of knet's interfaces; the setting
@@ -134,6 +135,11 @@ struct Plan {
     std::uint32_t worker_delay_us = 40;
     std::uint32_t processors = 0;            // that the nodes share; 0: handling a frame takes no time
     std::uint32_t frame_cost_us = 14;        // of a processor, to send one frame to one node, and as much to receive it
+    // In place of those two, each node has a machine of its own. Nanoseconds that it takes to wake up; to receive and to send a frame
+    // of one packet; for each further packet; and to encipher or decipher a packet, which it does once for all copies.
+    std::uint32_t wake_ns = 0, receive_ns = 0, send_ns = 0, packet_ns = 0, cipher_ns = 0;
+    std::uint32_t relay = 1;                 // 0: never, 1: in a busy ring, 2: whenever it may
+    std::uint32_t as_corosync = 0;           // 1: the ring sends by Corosync's rules, for a comparison of speed
     std::uint32_t supervised = 0;            // 1: a supervisor starts the processes, and clients join group 1 whenever they can
     std::uint32_t fencers = 0;               // that run on supervised nodes: wire::Fencers::word()
     std::uint32_t halves = 0;                // 1: Progress is also owed to a half with the tie breaker or the witness
@@ -157,6 +163,7 @@ struct Plan {
     // Flow: by then every message has reached every process. 0: not promised.
     std::int64_t flows_us = 0;
 
+    bool has_machines() const { return send_ns != 0; }
     Duration token() const { return milliseconds(token_ms + (nodes > 2 ? nodes - 2 : 0) * coefficient_ms); }
     Duration consensus() const { return milliseconds(token().ms() * 12 / 10); }
     Duration timeout() const { return token() + consensus(); }
@@ -186,6 +193,7 @@ Plan draw_knet(std::uint64_t seed);            // for half of the seeds over kne
 inline constexpr std::uint64_t kKnetSeeds = 100'000'000'000;   // these go over knet up to kRollbackSeeds, and so does every eleventh below
 Plan draw_long_frames(std::uint64_t seed);     // in place of one in 25 below kRollbackSeeds
 Plan draw_graph(std::uint64_t seed);           // in place of one in ten of the others
+Plan draw_busy(std::uint64_t seed);            // in place of one in 25 of the others
 Plan draw_lasting_fault(std::uint64_t seed);   // for every third of the others
 std::string to_text(const Plan& plan);
 std::string to_text(const Step& step);

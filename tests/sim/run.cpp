@@ -9,6 +9,26 @@
 
 namespace motet::sim {
 
+static void note_times(History& history) {
+    std::vector<Instant> last(history.messages.size());
+    for (const Life& life : history.lives)
+        for (const Entry& entry : life.log)
+            if (entry.kind == Entry::Kind::deliver && entry.index < last.size()) last[entry.index] = std::max(last[entry.index], entry.time);
+    Instant first = kNever, end;
+    Duration sum;
+    std::int64_t count = 0;
+    for (const Message& message : history.messages) {
+        if (message.marker || last[message.id] == Instant{}) continue;
+        first = std::min(first, message.time);
+        end = std::max(end, last[message.id]);
+        sum = sum + (last[message.id] - message.time);
+        ++count;
+    }
+    if (count == 0) return;
+    history.figures.flow_us = static_cast<std::uint64_t>((end - first).us());
+    history.figures.to_all_us = static_cast<std::uint64_t>(sum.us() / count);
+}
+
 Verdict run_plan(const Plan& plan, Mutator* mutator, int trace) {
     History history;
     {
@@ -16,6 +36,7 @@ Verdict run_plan(const Plan& plan, Mutator* mutator, int trace) {
         world.run();
     }
     check_all(history);
+    note_times(history);
     return {std::move(history.violations), history.figures};
 }
 
@@ -29,6 +50,7 @@ bool figure(const Figures& f, const std::string& name, std::uint64_t& value) {
         {"big", f.big}, {"one-way", f.one_way}, {"stepped-aside", f.stepped_aside}, {"merges", f.merges}, {"taken-over", f.taken_over},
         {"disconnected", f.disconnected}, {"ended", f.ended},
         {"given-again", f.given_again}, {"owed-quorum", f.owed_quorum}, {"new-keys", f.new_keys}, {"moves", f.moves}, {"refused-frames", f.refused_frames},
+        {"relayed", f.relayed}, {"relay-pauses", f.relay_pauses},
         {"unanswered", f.unanswered}, {"renewed", f.renewed}, {"limited", f.limited}, {"packet-size", f.packet_size}, {"mistaken", f.mistaken}};
     for (const auto& [n, v] : all)
         if (name == n) {

@@ -11,7 +11,7 @@ namespace motet::sim {
 
 World::World(const Plan& plan, History& history, Mutator* mutator, int trace)
     : plan_(plan), history_(history), mutator_(mutator), trace_(trace), network_(plan, queue_), observer_(history), promises_(plan, history), chance_(plan.seed, 2),
-      processors_(plan.processors) {
+      processors_(plan.has_machines() ? plan.nodes : plan.processors) {
     for (NodeId id = 1; id <= plan.nodes; ++id) {
         nodes_.push_back(std::make_unique<SimNode>(*this, id, plan.seed));
         nodes_.back()->worker_delay_us_ = plan.worker_delay_us;
@@ -57,6 +57,8 @@ void World::run() {
     for (const auto& n : nodes_) {
         if (!n->alive()) continue;
         history_.figures.retransmits += n->core()->totem().counters().mcast_retransmitted;
+        history_.figures.relayed += n->core()->totem().counters().mcast_relayed;
+        history_.figures.relay_pauses += n->core()->totem().counters().relay_pauses;
     }
 }
 
@@ -264,10 +266,7 @@ void World::traced(const Seen& e) {
 void World::happened(std::uint32_t conn) {
     const auto found = client_of_.find(conn);
     if (found == client_of_.end() || clients_[found->second].conn() != conn) return;
-    Client& c = clients_[found->second];
-    const auto before = c.standing();
-    c.happened(history_);
-    if (c.standing() != before) queue_.at(queue_.now() + microseconds(20), {Event::Kind::client, found->second, 0, nullptr});
+    if (clients_[found->second].happened(history_)) queue_.at(queue_.now() + microseconds(20), {Event::Kind::client, found->second, 0, nullptr});
 }
 
 }  // namespace motet::sim

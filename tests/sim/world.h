@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "membership/node/lifecycle.h"
+#include "membership/totem/carrier.h"
 #include "membership/totem/pieces.h"
 #include "membership/process/hints.h"
 #include "tests/sim/client.h"
@@ -42,6 +43,7 @@ public:
 private:
     friend class World;
     void multicast(ByteView frame) override;
+    void multicast_to(std::span<const NodeId> members, ByteView frame) override;
     void unicast(NodeId to, ByteView frame) override;
     void loop_back(ByteView frame) override;
     bool store_ring_sequence(std::uint64_t seq) override;
@@ -66,6 +68,7 @@ private:
     void numbered(std::uint64_t position) override;
     void own_next(std::uint64_t position) override { own_next_ = position; }
     void feed(FeedRecord record);
+    void note_sent(ByteView frame);
     void note_held(ByteView frame);
     std::uint64_t cursor() const override { return worker_->cursor(); }
     bool has_read_all() const override { return worker_->feed_size() == 0; }

@@ -19,11 +19,20 @@ Frame make_frame(ByteView bytes) { return std::make_shared<const Bytes>(bytes.be
 
 // --- one node and the world
 
-void SimNode::multicast(ByteView bytes) {
-    if (knet_) knet_->multicast(bytes);
+void SimNode::multicast(ByteView bytes) { multicast_to({}, bytes); }
+
+// Without members it is for all nodes.
+void SimNode::multicast_to(std::span<const NodeId> members, ByteView bytes) {
+    if (knet_) knet_->multicast_to(members, bytes);
     const Frame frame = make_frame(bytes);
+    world_.network_.encipher(id_, bytes.size());
     for (NodeId to = 1; to <= world_.plan_.nodes && world_.plan_.link.knet == 0; ++to)
-        if (to != id_ && world_.understands(world_.at(to), *this, bytes.size())) world_.network_.send(id_, to, frame, true);
+        if (to != id_ && (members.empty() || quorum::among(members, to)) && world_.understands(world_.at(to), *this, bytes.size()))
+            world_.network_.send(id_, to, frame, true);
+    note_sent(bytes);
+}
+
+void SimNode::note_sent(ByteView bytes) {
     const auto mcast = wire::decode_mcast(bytes);
     if (!mcast || mcast->encapsulated() || mcast->system_from != id_) return;
     auto& seqs = held_[mcast->ring];
@@ -56,6 +65,9 @@ void SimNode::unicast(NodeId to, ByteView bytes) {
         wire::encode_heartbeat(*beat, falsified);
         bytes = falsified;
     }
+    if (const auto carrier = totem::decode_carrier(bytes))
+        for (const ByteView one : carrier->frames) note_sent(one);
+    if (to != id_) world_.network_.encipher(id_, bytes.size());
     if (to != id_ && world_.plan_.link.knet != 0) return knet_ ? knet_->unicast(to, bytes) : void();
     const Frame frame = make_frame(bytes);
     if (to == id_) world_.network_.send_self(id_, generation_, frame);
@@ -98,6 +110,8 @@ std::uint64_t SimNode::choose_ring_sequence(std::uint64_t least) { return slow_d
 void SimNode::note_held(ByteView bytes) {
     const auto state = node_->totem().state();
     if (state != totem::State::operational && state != totem::State::gather) return;
+    if (const auto carrier = totem::decode_carrier(bytes))
+        for (const ByteView one : carrier->frames) note_held(one);
     if (const auto piece = totem::decode_piece(bytes)) {
         const auto whole = pieces_[piece->ring][piece->seq].add(*piece);
         if (whole) note_held(*whole);
@@ -186,6 +200,11 @@ std::string World::describe_frame(ByteView bytes) {
     if (!header) return "malformed frame";
     static const char* const names[] = {"token", "mcast", "merge detect", "join", "commit token", "hold cancel"};
     std::string s = names[static_cast<int>(header->type)];
+    if (const auto c = totem::decode_carrier(bytes)) {
+        s = c->token_seq ? "last carrier of" : "carrier of";
+        for (const ByteView one : c->frames)
+            if (const auto m = wire::decode_mcast(one)) s += " " + std::to_string(m->seq);
+    }
     if (const auto b = wire::decode_heartbeat(bytes))
         s = (b->answer ? "answer " : "probe ") + std::to_string(b->probe.number) + (b->answer && b->lease_ms != 0 ? " granting" : "") + (b->released ? " released" : "");
     if (const auto m = wire::decode_mcast(bytes); m && header->type == wire::FrameType::mcast)
@@ -341,6 +360,8 @@ node::Config World::node_config(const SimNode& n) const {
     t.adaptive_window = plan_.window == totem::Config{}.window_size;
     t.quick_requests = plan_.miss_count == totem::Config{}.miss_count_const;
     t.quick_rest = plan_.quick_rest != 0;
+    t.relay = static_cast<totem::Config::Relay>(plan_.relay);
+    if (plan_.as_corosync != 0) t.adaptive_window = t.quick_requests = t.quick_rest = false, t.relay = totem::Config::Relay::never;
     t.first_seq = plan_.first_seq;
     t.netmtu = plan_.netmtu;
     t.cancel_token_hold_on_retransmit = plan_.cancel_hold;
@@ -383,7 +404,7 @@ std::unique_ptr<node::Node> World::make_node(SimNode& n) {
     if (plan_.disk_ms != 0) n.slow_disk_.emplace(n.disk_, milliseconds(plan_.disk_ms));
     auto made = std::make_unique<node::Node>(config, n.slow_disk_ ? n.slow_disk_->at(queue_.now()).first() : n.disk_, n);
     made->on_stored_length(n.stored_lease_);
-    made->limit_frames(plan_.netmtu, Network::kPacket);
+    made->limit_frames(plan_.netmtu, plan_.as_corosync != 0 ? 0 : Network::kPacket);
     n.workers_ = std::make_unique<node::Workers>(*made, n);
     n.lifecycle_ = std::make_unique<node::Lifecycle>(*made, *n.workers_, n);
     return made;
@@ -655,7 +676,7 @@ void World::take_step(const Step& step) {
         break;
     }
     case Act::multicast:
-        ask({.kind = Op::Kind::multicast, .group = "", .size = step.a, .count = step.b, .part = 0, .safe = (step.c & kFlagSafe) != 0, .with_reply = (step.c & kFlagSync) != 0});
+        ask({.kind = Op::Kind::multicast, .group = "", .size = step.a, .count = step.b, .part = 0, .safe = (step.c & kFlagSafe) != 0, .with_reply = (step.c & kFlagSync) != 0, .awaited = (step.c & kFlagAwaited) != 0});
         break;
     case Act::parts:
         ask({.kind = Op::Kind::parts, .group = "", .size = step.a, .count = 1, .part = std::max<std::uint64_t>(1, step.b), .safe = (step.c & kFlagSafe) != 0});

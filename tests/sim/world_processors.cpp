@@ -1,5 +1,5 @@
-// Processors that nodes share, in a plan that has any; see world.h. A membership process waits for its turn, and each frame
-// that it receives or sends keeps the processor busy. Workers cost nothing.
+// Processors that nodes share or have for themselves, in a plan that has any; see world.h. A membership process waits for
+// its turn, and each frame that it receives or sends keeps the processor busy. Workers cost nothing.
 #include "tests/sim/world.h"
 
 namespace motet::sim {
@@ -12,8 +12,9 @@ constexpr unsigned kFramesPerTurn = 64;
 
 void World::make_runnable(SimNode& n) {
     if (std::exchange(n.runnable_, true)) return;
-    const std::uint32_t number = (n.id_ - 1) % plan_.processors;
+    const std::uint32_t number = (n.id_ - 1) % static_cast<std::uint32_t>(processors_.size());
     Processor& processor = processors_[number];
+    if (processor.free_at < queue_.now()) processor.free_at = queue_.now() + Duration{plan_.wake_ns};
     if (processor.runnable.empty()) queue_.at(processor.free_at, {Event::Kind::processor, number, 0, nullptr});
     processor.runnable.push_back(n.id_);
 }
@@ -27,13 +28,14 @@ void World::run_processor(std::uint32_t number) {
         ++processor.received;
         const Frame frame = std::move(n.inbox_.front());
         n.inbox_.pop_front();
+        network_.receive(n.id_, frame->size());
         handle_frame(n, *frame);
     } else if (n.alive() && !n.paused_ && !n.booting() && n.node_->deadline() <= queue_.now()) {
         handle_time(n);
     }
     const std::uint64_t frames = network_.frames() - sent_before + (receives ? 1 : 0);
-    const std::uint64_t cost_us = n.starved_us_ != 0 ? n.starved_us_ : plan_.frame_cost_us;
-    processor.free_at = queue_.now() + microseconds(static_cast<std::int64_t>(frames * cost_us));
+    const std::uint64_t cost_us = n.starved_us_ != 0 ? n.starved_us_ : plan_.has_machines() ? 0 : plan_.frame_cost_us;
+    processor.free_at = network_.busy_until(n.id_) + microseconds(static_cast<std::int64_t>(frames * cost_us));
     if (!receives) {
         processor.received = 0;
         processor.runnable.pop_front();

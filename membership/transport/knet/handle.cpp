@@ -138,15 +138,16 @@ struct Handle::Routing {
     std::array<std::atomic<std::uint32_t>, KNET_MAX_HOST> frames{};     // by their sender
     SendProgress progress;
     std::mutex audience_lock;
-    std::vector<knet_node_id_t> audience;
+    std::vector<knet_node_id_t> audience, audience_of_data;
     static inline thread_local bool direct = false;
 
     // False: it is for all.
-    bool name_audience(knet_node_id_t* to, std::size_t* count) {
+    bool name_audience(const wire::Header& header, knet_node_id_t* to, std::size_t* count) {
         const std::scoped_lock held(audience_lock);
-        std::ranges::copy(audience, to);
-        *count = audience.size();
-        return !audience.empty();
+        const std::vector<knet_node_id_t>& nodes = header.type == wire::FrameType::mcast ? audience_of_data : audience;
+        std::ranges::copy(nodes, to);
+        *count = nodes.size();
+        return !nodes.empty();
     }
 
     static int route(void* self, const unsigned char* data, ssize_t size, std::uint8_t direction, knet_node_id_t, knet_node_id_t from, std::int8_t* channel,
@@ -158,16 +159,17 @@ struct Handle::Routing {
             if (direction == KNET_NOTIFY_RX) static_cast<Routing*>(self)->malformed.fetch_add(1, std::memory_order_relaxed);
             return -1;
         }
-        if (header->target == 0) return direction == KNET_NOTIFY_TX && static_cast<Routing*>(self)->name_audience(to, count) ? 0 : 1;
+        if (header->target == 0) return direction == KNET_NOTIFY_TX && static_cast<Routing*>(self)->name_audience(*header, to, count) ? 0 : 1;
         to[0] = static_cast<knet_node_id_t>(header->target);
         *count = 1;
         return 0;
     }
 };
 
-void Handle::set_audience(std::span<const NodeId> nodes) {
+void Handle::set_audience(std::span<const NodeId> nodes, std::span<const NodeId> of_data) {
     const std::scoped_lock held(routing_->audience_lock);
     routing_->audience.assign(nodes.begin(), nodes.end());
+    routing_->audience_of_data.assign(of_data.begin(), of_data.end());
 }
 
 Status Handle::open(const KnetConfig& config, const Key& key) {

@@ -62,7 +62,7 @@ public:
     // A frame for one node, in the caller's thread. It leaves behind all that have been taken. libknet counts a failure for the link.
     void send_directly(ByteView frame);
     // Who gets the frames that are for all, from the next one that libknet takes. Empty: all do.
-    void set_audience(std::span<const NodeId> nodes);
+    void set_audience(std::span<const NodeId> nodes, std::span<const NodeId> of_data);
     // Whether a packet that is compressed with zstd may be let through to libknet.
     bool reads_zstd() const { return reads_zstd_; }
     NoteReader& notes() { return notes_; }

@@ -64,6 +64,13 @@ public:
         const auto reached = [this](NodeId node) { return links_.reaches(node); };
         if (leaves_out_ ? std::ranges::any_of(audience_, reached) : links_.reaches_any()) enqueue(frame, 0);
     }
+    void multicast_to(std::span<const NodeId> members, ByteView frame) override {
+        if (!std::ranges::equal(members, members_)) {
+            members_.assign(members.begin(), members.end());
+            name_audiences();
+        }
+        if (std::ranges::any_of(audience_of_data_, [this](NodeId node) { return links_.reaches(node); })) enqueue(frame, 0);
+    }
     void leave_out(std::span<const NodeId> nodes) override;
     void unicast(NodeId to, ByteView frame) override {
         if (links_.reaches(to)) enqueue(frame, to);
@@ -137,6 +144,7 @@ private:
         for (const int fd : guard_.sockets) hide_drops(fd);
         return Done{};
     }
+    void name_audiences();
     bool send_directly();
     void await_sending_thread();
 
@@ -146,6 +154,7 @@ private:
     };
     bool leaves_out_ = false;
     std::vector<NodeId> audience_;      // of multicasts, if some node is left out
+    std::vector<NodeId> members_, audience_of_data_;    // as in the last multicast_to(); those of them that are served here
     std::vector<int> descriptors_;
     std::vector<std::uint8_t> arena_, receive_;
     std::size_t used_ = 0;
@@ -181,7 +190,16 @@ void Knet::leave_out(std::span<const NodeId> nodes) {
     audience_.clear();
     for (const KnetNode& node : links_.config().nodes)
         if (leaves_out_ && node.id != links_.config().self && !std::ranges::binary_search(nodes, node.id)) audience_.push_back(node.id);
-    handle_.set_audience(audience_);
+    name_audiences();
+}
+
+// libknet's sending thread reads them, so a frame that waits for it may go to the members of the next ring. That is a loss like any other.
+void Knet::name_audiences() {
+    audience_of_data_ = members_;
+    std::erase_if(audience_of_data_, [this](NodeId node) {
+        return node == links_.config().self || (leaves_out_ && !std::ranges::contains(audience_, node));
+    });
+    handle_.set_audience(audience_, audience_of_data_);
 }
 
 // Waking libknet's sending thread costs as much as sending a heartbeat or a token. Only that thread can multicast, and a token must not

@@ -160,6 +160,14 @@ public:
     void multicast(ByteView frame) override {
         if (!peers_.empty() || config_.use_multicast) enqueue(frame, kToAll);   // to a group also nodes may listen that are not in the list
     }
+    void multicast_to(std::span<const NodeId> members, ByteView frame) override {
+        if (config_.use_multicast) return multicast(frame);
+        if (!std::ranges::equal(members, members_)) {
+            flush();
+            members_.assign(members.begin(), members.end());
+        }
+        if (members.size() > 1) enqueue(frame, kToMembers);
+    }
     void unicast(NodeId to, ByteView frame) override {
         for (std::size_t i = 0; i < peers_.size(); ++i)
             if (peers_[i].id == to) return enqueue(frame, static_cast<int>(i));
@@ -183,14 +191,14 @@ public:
     std::string describe() const override { return config_.use_multicast ? "udp" : "udpu"; }
 
 private:
-    static constexpr int kToAll = -1;
+    static constexpr int kToAll = -1, kToMembers = -2;
     struct Remote {
         NodeId id;
         Address address;
     };
     struct Waiting {
         std::uint32_t offset, length;
-        int to;             // index into peers_, or kToAll
+        int to;             // index into peers_, or kToAll or kToMembers
     };
 
     void order_peers() {
@@ -242,6 +250,7 @@ private:
     }
 
     UdpConfig config_;
+    std::vector<NodeId> members_;       // as in the last multicast_to()
     std::vector<Remote> peers_;         // ascending, as the ring goes round
     std::size_t behind_next_ = 0;       // index of the one after the next in the ring, modulo their number
     UniqueFd token_, send_, group_socket_;
@@ -278,14 +287,16 @@ void Udp::add_bursts(std::size_t first, std::size_t last) {
     const Waiting& head = waiting_[first];
     const std::uint32_t length = waiting_[last - 1].offset + waiting_[last - 1].length - head.offset;
     const ByteView bytes = ByteView(arena_).subspan(head.offset, length);
-    if (head.to != kToAll) {
+    if (head.to >= 0) {
         bursts_.push_back({bytes, head.length, &peers_[static_cast<std::size_t>(head.to)].address});
     } else if (config_.use_multicast) {
         bursts_.push_back({bytes, head.length, &group_});
     } else {
         // The next in the ring comes last: the frames and the token behind them wake it once.
-        for (std::size_t i = 0; i < peers_.size(); ++i)
-            bursts_.push_back({bytes, head.length, &peers_[(behind_next_ + i) % peers_.size()].address});
+        for (std::size_t i = 0; i < peers_.size(); ++i) {
+            const Remote& peer = peers_[(behind_next_ + i) % peers_.size()];
+            if (head.to == kToAll || std::ranges::binary_search(members_, peer.id)) bursts_.push_back({bytes, head.length, &peer.address});
+        }
     }
 }
 

@@ -26,6 +26,16 @@ void Core::unicast(NodeId to, ByteView frame) {
     if (const auto peer = find(to)) send_frame(frame, static_cast<std::int32_t>(*peer));
 }
 
+void Core::multicast_to(std::span<const NodeId> members, ByteView frame) {
+    if (!std::ranges::equal(members, members_)) {
+        flush();
+        members_.assign(members.begin(), members.end());
+    }
+    for_members_ = true;
+    send_frame(frame, kToAll);
+    for_members_ = false;
+}
+
 void Core::leave_out(std::span<const NodeId> nodes) {
     for (const auto& peer : peers_) peer->left_out = std::ranges::binary_search(nodes, peer->id);
 }
@@ -58,7 +68,8 @@ std::uint8_t* Core::room(std::size_t size) {
 }
 
 void Core::queue(std::size_t size, std::int32_t to, std::uint8_t link) {
-    waiting_.push_back({static_cast<std::uint32_t>(used_), static_cast<std::uint32_t>(size), to, link});
+    waiting_.push_back({static_cast<std::uint32_t>(used_), static_cast<std::uint32_t>(size), to, link,
+                        wire::FrameRole::totem, for_members_});
     used_ += size;
 }
 
@@ -88,7 +99,7 @@ void Core::flush() {
     for (std::size_t i = 1; i <= waiting_.size(); ++i) {
         const Waiting& head = waiting_[first];
         const bool joins = i < waiting_.size() && waiting_[i].to == head.to && waiting_[i].link == head.link &&
-                           waiting_[i].role == head.role &&
+                           waiting_[i].role == head.role && waiting_[i].for_members == head.for_members &&
                            Run::takes(waiting_[i].offset - head.offset, head.length, waiting_[i].length);
         if (joins) continue;
         add_bursts(first, i);
@@ -115,6 +126,7 @@ void Core::add_burst(const Waiting& head, std::uint32_t length, std::uint32_t se
     Peer& p = *peers_[peer];
     if (!p.knows_us) return;  // it could not open it
     if (p.left_out && head.to == kToAll) return;
+    if (head.for_members && !std::ranges::binary_search(members_, p.id)) return;
     if (config_.mode == Mode::passive)
         if (const std::uint8_t best = best_link(p); best != kBestLink) return add_over(head, length, segment, peer, best);
     if (config_.mode == Mode::rr)

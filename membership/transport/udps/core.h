@@ -72,6 +72,7 @@ public:
 
     // Sent at flush().
     void multicast(ByteView frame) { send_frame(frame, kToAll); }
+    void multicast_to(std::span<const NodeId> members, ByteView frame);
     void unicast(NodeId to, ByteView frame);
     void flush(Instant now);
     // As Transport::leave_out().
@@ -87,6 +88,9 @@ public:
 
     // As Transport::ping().
     std::uint64_t ping(NodeId peer, unsigned link, Instant now);
+
+    // Frames are missed, so the paths that have carried long ones are probed.
+    void verify_sizes(Instant now);
 
     // Whether the best link to some peer has become another one since the last call.
     bool take_rerouted() { return std::exchange(rerouted_, false); }
@@ -155,6 +159,7 @@ private:
         std::int32_t to;
         std::uint8_t link;
         wire::FrameRole role = wire::FrameRole::totem;
+        bool for_members = false;
     };
     struct Join {
         Bytes frame;
@@ -207,6 +212,8 @@ private:
     const std::uint64_t cluster_;
     std::vector<std::unique_ptr<Peer>> peers_;  // ascending, as the ring goes round
     std::size_t behind_next_ = 0;               // the one after the next in the ring
+    std::vector<NodeId> members_;               // as in the last multicast_to()
+    bool for_members_ = false;                  // during it
     Instant now_{}, due_{}, looked_{};
     std::size_t datagram_ = PathMtu::kUsual;  // what every path in use carries
     std::vector<std::uint8_t> arena_;

@@ -105,6 +105,13 @@ std::uint64_t Core::ping(NodeId peer, unsigned link, Instant now) {
 
 // --- time
 
+void Core::verify_sizes(Instant now) {
+    for (const auto& peer : peers_)
+        for (const auto& link : peer->links)
+            if (link) link->path.verify();
+    due_ = std::min(due_, now);
+}
+
 void Core::on_time(Instant now) {
     now_ = now;
     if (const Duration late = now - due_;

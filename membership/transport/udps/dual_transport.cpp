@@ -69,6 +69,11 @@ void DualTransport::multicast(ByteView frame) {
     if (uses_udps_) udps_->multicast(frame);
 }
 
+void DualTransport::multicast_to(std::span<const NodeId> members, ByteView frame) {
+    if (uses_knet_) knet_->multicast_to(members, frame);
+    if (uses_udps_) udps_->multicast_to(members, frame);
+}
+
 void DualTransport::unicast(NodeId to, ByteView frame) {
     const auto peer = peers_.find(to);
     if (peer == peers_.end()) return;

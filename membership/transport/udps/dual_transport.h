@@ -22,6 +22,7 @@ public:
     Status reconfigure(const Configs& wanted) override;
 
     void multicast(ByteView frame) override;
+    void multicast_to(std::span<const NodeId> members, ByteView frame) override;
     void unicast(NodeId to, ByteView frame) override;
     void flush() override;
     std::span<const int> descriptors() const override { return descriptors_; }
@@ -35,6 +36,7 @@ public:
 
     // knet is told only of frames that it has carried. Nobody vouches for its links, since a heartbeat may go over one
     // transport and its answer over the other. udps sees for itself which answers come over it.
+    void missed() override { udps_->missed(); }
     void stalled() override;
     void doubt(NodeId peer, Instant now, Instant session_since) override;
     void stands_still(Instant now) override;

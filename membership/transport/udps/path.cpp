@@ -9,7 +9,6 @@ namespace {
 
 // Payloads of UDP over IPv4 and IPv6: the whole of a loopback, jumbo frames, Ethernet, Ethernet inside of tunnels.
 constexpr std::size_t kCommon[] = {kDatagramMax, 8972, 8952, 1472, 1452, 1392, 1372};
-constexpr Duration kVerifyEvery = milliseconds(100);
 constexpr std::uint32_t kSamplesMax = 2048;
 
 }  // namespace
@@ -59,15 +58,14 @@ Instant Path::ping_due() const {
     return quiet ? std::max(due, std::min(confirmed_until_, pinged_ + kUnpingedMax)) : due;
 }
 
-// Quick pings find another path in time, or show that this one no longer takes long datagrams. Heartbeats do not need them
-// until one is lost.
+// Quick pings find another path in time. Heartbeats do not need them until one is lost.
 void Path::used(std::size_t size, wire::FrameRole role, Instant now) {
-    const bool large = size > PathMtu::kLeast;
     const bool lost = role == wire::FrameRole::probe && std::exchange(heartbeat_out_, true);
     pings_ += counts_heartbeats_ && role == wire::FrameRole::probe;
-    large_ |= large;
-    used_ |= settings_.sole ? large : lost || role == wire::FrameRole::totem;
+    large_ |= size > PathMtu::kLeast;
+    used_ |= !settings_.sole && (lost || role == wire::FrameRole::totem);
     if (!lost || !up_) return;
+    verify();
     confirmed_until_ = {};
     suspected_until_ = now + kSuspicion;
 }
@@ -145,11 +143,7 @@ std::optional<Path::Due> Path::probe(Instant now) {
             mtu_.look_again();
         }
         std::size_t size = mtu_.candidate();
-        if (size == 0 && large_ && now - verified_ >= kVerifyEvery) {
-            size = mtu_.size();
-            verified_ = now;
-            large_ = false;
-        }
+        if (size == 0 && std::exchange(verifies_, false)) size = mtu_.size();
         if (size == 0) return std::nullopt;
         probe_size_ = static_cast<std::uint16_t>(size);
         probe_tries_ = 0;

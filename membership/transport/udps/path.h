@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "libs/base/time.h"
 #include "libs/wire/heartbeat.h"
@@ -74,6 +75,10 @@ public:
     void failed() { failed_ = true; }
     // A datagram of a frame went over it.
     void used(std::size_t size, wire::FrameRole role, Instant now);
+    // Frames are missed. If it has carried long datagrams since the last time, it may no longer take them.
+    void verify() {
+        if (std::exchange(large_, false)) verifies_ = used_ = true;
+    }
     // The peer has answered a heartbeat, over this path or another one.
     void heartbeat_answered(Instant now);
     // A ping of the peer has come.
@@ -128,13 +133,13 @@ private:
     Settings settings_;
     PathMtu mtu_;
     bool resting_ = true;  // until begin(): the peer could not open a ping
-    bool up_ = false, used_ = false, large_ = false;
+    bool up_ = false, used_ = false, large_ = false, verifies_ = false;
     bool heartbeat_out_ = false;      // the last one has no answer yet
     bool counts_heartbeats_ = false;  // it is the only path, and this process of the peer answers them
     Instant confirmed_until_{}, suspected_until_{};
     bool waiting_ = false;  // a ping is without an answer, the oldest since
     bool failed_ = false;   // and none was answered since
-    Instant waiting_since_{}, pinged_{}, changed_{}, measured_{}, verified_{}, heard_until_{};
+    Instant waiting_since_{}, pinged_{}, changed_{}, measured_{}, heard_until_{};
     unsigned row_ = 0;                         // answers since the last silence
     std::uint32_t number_ = 0, answered_ = 0;  // the highest ones
     std::uint32_t up_from_ = 0;                // the ping that brought it up

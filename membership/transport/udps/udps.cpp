@@ -105,6 +105,7 @@ public:
     }
 
     void multicast(ByteView frame) override { core_->multicast(frame); }
+    void multicast_to(std::span<const NodeId> members, ByteView frame) override { core_->multicast_to(members, frame); }
     void unicast(NodeId to, ByteView frame) override { core_->unicast(to, frame); }
     void leave_out(std::span<const NodeId> nodes) override { core_->leave_out(nodes); }
     void flush() override {
@@ -134,6 +135,10 @@ public:
         const std::uint64_t answers = core_->ping(peer, link, loop::monotonic_now());
         arm();
         return answers;
+    }
+    void missed() override {
+        core_->verify_sizes(loop::monotonic_now());
+        arm();
     }
     bool take_rerouted() override { return core_->take_rerouted(); }
 

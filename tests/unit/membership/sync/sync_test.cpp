@@ -150,7 +150,7 @@ TEST(Sync, TheServiceBuildIsByteForByteTheRecordedOneWithOurIdAdded) {
     wire::ServiceBuild build = *theirs;
     build.ring = {1, 5};
     build.services.push(kMotet);
-    build.features = 0xf;  // neighbours test these bits
+    build.features = 0x1f;  // neighbours test these bits
     wire::encode_service_build(build, expected);
     ASSERT_EQ(node.sent.size(), 1u);
     EXPECT_EQ(node.sent.front(), expected);
@@ -353,6 +353,19 @@ TEST(Sync, AMemberRunsMotetIfItListsThatService) {
     node.sync.deliver(4, build(ring, {2}, kOwnFeatures), false, node);                  // Corosync, with whatever was in those bytes
     EXPECT_TRUE(node.sync.is_motet(2) && node.sync.is_motet(3));
     EXPECT_FALSE(node.sync.is_motet(4));
+}
+
+TEST(Sync, ARingRelaysOnlyIfAllItsMembersCan) {
+    const auto all_relay = [](const Bytes& other) {
+        TestNode node(1, {kCpg});
+        node.sync.regular({1, 8}, Nodes{1, 2}, node);
+        node.sync.deliver(1, build({1, 8}, {2, kMotet}, kOwnFeatures), false, node);
+        node.sync.deliver(2, other, false, node);
+        return node.sync.all_relay();
+    };
+    EXPECT_TRUE(all_relay(build({1, 8}, {2, kMotet}, kOwnFeatures)));
+    EXPECT_FALSE(all_relay(build({1, 8}, {2, kMotet}, 0xf))) << "0.8";
+    EXPECT_FALSE(all_relay(build({1, 8}, {2}, kOwnFeatures))) << "Corosync";
 }
 
 }  // namespace

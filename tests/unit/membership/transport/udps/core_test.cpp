@@ -248,6 +248,12 @@ TEST_F(Udps, FindsWhatThePathsCarryAndFollowsWhenItShrinks) {
     wires_.path_mtu[0] = 1400;
     const Bytes large = frame(1, 4000);
     std::size_t heard = nodes_[2].frames.size();
+    for (int i = 0; i < 1000; ++i) {
+        nodes_[1].core->multicast(large);
+        step();
+    }
+    EXPECT_EQ(nodes_[1].core->frame_max(), 8972 - sealed::kOverhead) << "long frames alone bring no probes";
+    nodes_[1].core->verify_sizes(now_);
     Duration waited{};
     while (nodes_[2].frames.size() == heard && waited < seconds(5)) {
         nodes_[1].core->multicast(large);

@@ -1,0 +1,65 @@
+#!/usr/bin/env python3
+"""Five busy nodes relay their frames, give that up on a bad hop, and lose nothing when one of them dies."""
+from __future__ import annotations
+
+import shutil
+import sys
+
+sys.path[0] += "/.."
+from harness import Checks, Cluster, check_traffic, has_knet, need_namespaces, skip, wait_for
+from harness.losses import Loss, lose, single_packets
+from harness.traffic import Member, wait_flowing
+
+HOPS = {"lossy": Loss(2, 3, percent=20), "narrow": Loss(2, 3, longer_than=1300)}
+
+
+def total(cluster: Cluster, counter: str) -> int:
+    return sum(node.counters()[counter] for node in cluster.nodes if node.running())
+
+
+def busy(cluster: Cluster) -> list[Member]:
+    """Long messages are relayed however quiet the others are, and some are SAFE."""
+    single_packets(cluster)
+    cluster.wait_members(cluster.n)
+    members = [Member(node, f"node {node.number}", 90, 60, big_every=20, safe_every=7, wait=False) for node in cluster.nodes]
+    wait_flowing([member.wait_joined() for member in members])
+    wait_for("relayed frames of all nodes", lambda: all(node.counters()["mcast_relayed"] for node in cluster.nodes), 30)
+    return members
+
+
+def bad_hop(checks: Checks, transport: str, hop: str) -> None:
+    name = f"{transport}, a {hop} hop"
+    with Cluster("mmmmm", transport=transport) as cluster:
+        members = busy(cluster)
+        checks.watch()
+        ring, pauses = cluster.node(1).ring(), total(cluster, "relay_pauses")
+        lose(cluster, [HOPS[hop]])
+        wait_for("the relay to give way", lambda: total(cluster, "relay_pauses") > pauses, 30)
+        wait_flowing(members)
+        check_traffic(checks, name, [member.finish(stop=True) for member in members])
+        checks.steady(f"{name}: the ring is the same", cluster.node(1).ring() == ring, cluster.log_tails())
+
+
+def death(checks: Checks, transport: str) -> None:
+    with Cluster("mmmmm", transport=transport, token=1000) as cluster:
+        members = busy(cluster)
+        cluster.node(3).kill()
+        cluster.wait_members(4, on=(1, 2, 4, 5))
+        before = total(cluster, "mcast_relayed")
+        wait_for("the relay in the new ring", lambda: total(cluster, "mcast_relayed") > before, 30)
+        check_traffic(checks, f"{transport}, a death", [member.finish(stop=True) for member in members], gone=[members[2]])
+
+
+def main() -> None:
+    need_namespaces()
+    if shutil.which("nft") is None:
+        skip("nft is not installed")
+    checks = Checks()
+    bad_hop(checks, "udps", "narrow")
+    bad_hop(checks, "knet" if has_knet() else "udps", "lossy")
+    death(checks, "udpu")
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()
