@@ -23,8 +23,8 @@ inline const char* reason_of(Departure departure) {
         case Departure::stop: return "it is stopped";
         case Departure::bad_links: return "it has bad links to members that reach each other";
         case Departure::missing_frames:
-            return "it gets the token, and has missed a message for token + consensus or cannot finish a new ring; look at "
-                   "the MTU and at multicast";
+            return "it gets the token, and has missed a message for token + consensus or cannot finish a new ring; look "
+                   "for lost packets, a wrong MTU, blocked multicast and overload";
         case Departure::stalled: return "its membership process stood still for token + consensus";
         case Departure::disk: return "it cannot write its state directory";
         case Departure::late_worker: return "one of its workers and its supervisor stood still while the ring changed";

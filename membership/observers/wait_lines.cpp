@@ -29,7 +29,8 @@ std::string describe(const node::Node::Wait& wait, NodeId self, Instant now) {
         case For::inherited_lease: return "the ring" + waits + counts + " from before its start";
         case For::member: return "the ring" + waits + "the first answer of " + node + "; see motetctl links";
         case For::outsiders: return "the ring" + waits + "nodes that are about to join, as the quorum needs them";
-        case For::witness: return "the ring" + waits + "the witness to choose a half";
+        // Each renewal of the witness's lease makes this wait longer, so its end is not known.
+        case For::witness: return "the ring waits for the witness to choose a half";
         case For::device: return "the vote of the quorum device" + waits + counts + " from before its start";
     }
     return "";

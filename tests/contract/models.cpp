@@ -64,7 +64,7 @@ private:
 
 class Model final : public Rig {
 public:
-    explicit Model(const sim::Plan& plan) : plan_(plan), network_(plan_, queue_) { links = plan.link.knet; }
+    explicit Model(const sim::Plan& plan) : plan_(plan), network_(plan, queue_) { links = plan.link.knet; }
 
     Result<std::unique_ptr<transport::Transport>> open(NodeId self, const Nodes& listed, unsigned key) override {
         Node& node = nodes_.insert_or_assign(self, Node{sim::KeySlots(key), configs(self, listed).knet}).first->second;

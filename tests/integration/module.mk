@@ -156,7 +156,7 @@ EXTRA_DIST += \
 	tests/integration/monitoring/monitoring_rules.yml \
 	tests/integration/quorum/quorum_options.expected \
 	tests/integration/compatibility/upgrade.py
-EXTRA_DIST += tests/bench/sam.py tests/integration/monitoring/notifications.py
+EXTRA_DIST += tests/bench/sam.py tests/integration/monitoring/notifications.py tests/integration/transports/torture.py
 
 # The harness.
 EXTRA_DIST += \

@@ -68,7 +68,7 @@ private:
 
     void spend(NodeId node, std::uint32_t ns, std::size_t bytes);
 
-    const Plan& plan_;
+    const Plan plan_;
     std::uint32_t nodes_;
     LinkProfile profile_;
     EventQueue& queue_;

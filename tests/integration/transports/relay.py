@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Five busy nodes relay their frames, give that up on a bad hop, and lose nothing when one of them dies."""
+"""Five busy nodes relay their frames, give that up on a bad hop, and lose nothing when one of them dies. Only members get data."""
 from __future__ import annotations
 
 import shutil
@@ -15,6 +15,12 @@ HOPS = {"lossy": Loss(2, 3, percent=20), "narrow": Loss(2, 3, longer_than=1300)}
 
 def total(cluster: Cluster, counter: str) -> int:
     return sum(node.counters()[counter] for node in cluster.nodes if node.running())
+
+
+def received(cluster: Cluster, node: int) -> int:
+    """In bytes."""
+    line = next(line for line in cluster.must(node, "cat", "/proc/net/dev").splitlines() if "eth0:" in line)
+    return int(line.split(":")[1].split()[0])
 
 
 def busy(cluster: Cluster) -> list[Member]:
@@ -50,6 +56,17 @@ def death(checks: Checks, transport: str) -> None:
         check_traffic(checks, f"{transport}, a death", [member.finish(stop=True) for member in members], gone=[members[2]])
 
 
+def outsider(checks: Checks, transport: str) -> None:
+    """Node 4 stays outside, and node 1 still has a good link to it."""
+    with Cluster("mmmm", transport=transport, token=1000) as cluster:
+        lose(cluster, [Loss(*pair) for other in (2, 3) for pair in ((4, other), (other, 4))])
+        cluster.wait_members(3, on=(1, 2, 3))
+        before = [received(cluster, node) for node in (2, 4)]
+        Member(cluster.node(1), "node 1", 2, 200, big_every=2, linger=0.2).finish()
+        member, other = (received(cluster, node) - earlier for node, earlier in zip((2, 4), before))
+        checks.steady(f"{transport}: data goes to members only", other < member / 10, (member, other))
+
+
 def main() -> None:
     need_namespaces()
     if shutil.which("nft") is None:
@@ -58,6 +75,8 @@ def main() -> None:
     bad_hop(checks, "udps", "narrow")
     bad_hop(checks, "knet" if has_knet() else "udps", "lossy")
     death(checks, "udpu")
+    for transport in ("udps", "udpu", *["knet"] * has_knet()):
+        outsider(checks, transport)
     checks.end()
 
 
