@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "libs/base/log.h"
 #include "tests/sim/prng.h"
@@ -172,7 +173,7 @@ struct MessageAfterLeave : Once {
         const std::uint32_t conn = s.conn;
         if (is_message(s)) last[conn] = s;
         out.push_back(std::move(s));
-        if (leave && last.count(conn) && now()) out.push_back(last[conn]);
+        if (leave && last.count(conn) && !std::exchange(done_, true)) out.push_back(last[conn]);
     }
 };
 // A message moves from one ring into the next at one process.
