@@ -83,8 +83,7 @@ void add_of_ring(const Membership& ring, Troubles& out) {
                        formatted("the new ring has waited for {} for the services of a member; see motetctl cluster status",
                                  duration(ring.syncing_ms))});
     if (ring.stays_alone) {
-        out.push_back(
-            {"stays-alone", "this node stays alone for 30 s, as some of its processes have hung; it then joins by itself"});
+        out.push_back({"stays-alone", "this node stays alone for a while, and then joins by itself; its log says why"});
         return;
     }
     std::vector<std::uint32_t> away, closed;
@@ -250,8 +249,15 @@ void add_of_quorum(const status::Quorum& quorum, const Membership::Witness& witn
         if (!explained || one.name != "witness-silent") out.push_back(one);
 }
 
-void add_slow_readers(const char* service, const Json& page, Troubles& out) {
-    for (const status::Clients::SlowReader& slow : read<status::Clients>(page).slow_readers)
+void add_of_clients(const char* service, const Json& page, Troubles& out) {
+    const auto clients = read<status::Clients>(page);
+    for (const status::Clients::FullPool& pool : clients.full_pools)
+        out.push_back({"pool-full", formatted("{} has used {} of its {} for {}, and will then refuse root too; {}", service,
+                                              pool.used, pool.all, pool.name,
+                                              pool.pid == 0 ? "no process that is still connected holds any of that"
+                                                            : formatted("process {} ({}) holds {}", pool.pid, pool.process,
+                                                                        pool.held))});
+    for (const status::Clients::SlowReader& slow : clients.slow_readers)
         out.push_back(
             {"slow-reader", formatted("process {} ({}, user {}) reads its events of {} too slowly: {} MiB are waiting",
                                       slow.pid, slow.process, slow.uid, service, slow.waiting_bytes >> 20)});
@@ -302,7 +308,7 @@ Diagnosis diagnose(const Answer& answer) {
     for (const char* helper : {"admin", "motet-admin", "motetctl"})
         std::ranges::copy(read<status::Findings>(section(answer, helper)).troubles.all, std::back_inserter(all));
     for (const auto& [service, page] : {std::pair("cpg", &cpg), {"confdb", &confdb}, {"quorum", &votes}, {"sam", &sam}})
-        add_slow_readers(service, *page, all);
+        add_of_clients(service, *page, all);
     if (supervisor.audit_incomplete)
         all.push_back({"audit-lost",
                        "entries of the audit log were lost when motet stopped; the journal may have them. Then delete " +

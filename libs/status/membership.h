@@ -26,10 +26,10 @@ struct Membership {
             MOTET_FIELDS(address, answers)
         };
         std::string identity, key;
-        bool lacks_key = false, cluster_copy = false;
+        bool lacks_key = false, cluster_copy = false, heeds_serving = false;
         std::vector<Route> addresses;
         Warnings<kSentenceMax> troubles;
-        MOTET_FIELDS(identity, key, lacks_key, cluster_copy, addresses, troubles)
+        MOTET_FIELDS(identity, key, lacks_key, cluster_copy, heeds_serving, addresses, troubles)
     };
     struct Parts {
         struct Ends {
@@ -40,6 +40,18 @@ struct Membership {
         std::vector<NodeId> chosen;
         Text<kSentenceMax> text;
         MOTET_FIELDS(bad_links, chosen, text)
+    };
+    // What the other members that are newer than 0.8 say.
+    struct Told {
+        struct Down {
+            NodeId from = 0, node = 0;
+            std::uint32_t link = 0;
+            MOTET_FIELDS(from, node, link)
+        };
+        std::vector<NodeId> by, misses_witness;
+        std::vector<NodeId> has_more_down;  // than are listed
+        std::vector<Down> down;
+        MOTET_FIELDS(by, misses_witness, has_more_down, down)
     };
     struct Family {
         std::uint64_t link = 0;
@@ -112,6 +124,7 @@ struct Membership {
     std::vector<Family> families;
     std::optional<Wait> wait;
     std::optional<Parts> parts;
+    Told told;
     std::vector<NodeId> bad_links_to, peers_alone, members_without_quorum, peers_with_bad_links;
     std::vector<NodeId> peers_not_joining;
     std::vector<std::string> late_workers;
@@ -127,7 +140,7 @@ struct Membership {
     MOTET_FIELDS(node, name, cluster, state, ring, members, transport, encrypted, witness, witness_state, sync, quorate,
                  unenforced, not_in_force, tries_links, families, bad_links_to, wait, peers_alone, late_workers, timeout_ms,
                  syncing_ms, slew_ppm, losses, pause, late_token, lost, members_without_quorum, peers_not_joining,
-                 peers_with_bad_links, stays_alone, parts, counters, links, rejected, knet)
+                 peers_with_bad_links, stays_alone, parts, told, counters, links, rejected, knet)
 };
 
 }  // namespace motet::status

@@ -13,8 +13,15 @@ struct Clients {
         std::uint64_t waiting_bytes = 0;
         MOTET_FIELDS(pid, uid, process, waiting_bytes)
     };
+    struct FullPool {
+        std::string name, process;
+        std::int64_t pid = 0;  // of the client that holds most; 0: none holds anything
+        std::uint64_t used = 0, all = 0, held = 0;
+        MOTET_FIELDS(name, used, all, pid, process, held)
+    };
     std::vector<SlowReader> slow_readers;
-    MOTET_FIELDS(slow_readers)
+    std::vector<FullPool> full_pools;
+    MOTET_FIELDS(slow_readers, full_pools)
 };
 
 struct Cpg {
@@ -52,8 +59,9 @@ struct Quorum {
     };
     struct Votes {
         std::uint32_t expected = 0, total = 0, quorum = 0, ev_barrier = 0, ev_tracking = 0, lowest_node_id = 0,
-                      highest_node_id = 0, wait_for_all_status = 0;
-        MOTET_FIELDS(expected, total, quorum, ev_barrier, ev_tracking, lowest_node_id, highest_node_id, wait_for_all_status)
+                      highest_node_id = 0, wait_for_all_status = 0, tie_breaker = 0;
+        MOTET_FIELDS(expected, total, quorum, ev_barrier, ev_tracking, lowest_node_id, highest_node_id, wait_for_all_status,
+                     tie_breaker)
     };
     struct Features {
         bool two_node = false, wait_for_all = false, last_man_standing = false, auto_tie_breaker = false,
@@ -74,7 +82,8 @@ struct Quorum {
         NodeId id = 0;
         std::string state;
         std::uint32_t votes = 0, expected_votes = 0;
-        MOTET_FIELDS(id, state, votes, expected_votes)
+        bool has_device_vote = false;
+        MOTET_FIELDS(id, state, votes, expected_votes, has_device_vote)
     };
     std::string provider, ring, reason_name, change;
     std::optional<bool> quorate;  // Both are empty for a reader that has found no page.

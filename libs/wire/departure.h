@@ -14,7 +14,8 @@ enum class Departure : std::uint8_t {
     stalled,
     disk,
     late_worker,
-    rolled_back
+    rolled_back,
+    booted
 };
 
 // To follow "because", said of that node.
@@ -29,6 +30,8 @@ inline const char* reason_of(Departure departure) {
         case Departure::disk: return "it cannot write its state directory";
         case Departure::late_worker: return "one of its workers and its supervisor stood still while the ring changed";
         case Departure::rolled_back: return "its memory was put back to an earlier state, as from a snapshot";
+        case Departure::booted:
+            return "it has just booted, and waits alone until no lost node can hold a lease from before";
         case Departure::none:
         case Departure::unknown: break;
     }

@@ -3,6 +3,7 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "libs/base/time.h"
 
@@ -14,6 +15,9 @@ struct Fencers {
 
     bool dlm = false, pacemaker = false;  // here, and on another node of the ring
     bool sbd = false;                     // here
+    // A process here is in this group, to say that the node runs the service that a split should not move.
+    static constexpr std::string_view kServingGroup = "motet-serving";
+    bool serving = false;
 
     // The one that would fence a healthy node if this node's own failure looked to it like a partition; or null.
     // `quorate_alone`: it can be, with the votes of a quorum device.
@@ -22,8 +26,10 @@ struct Fencers {
         return pacemaker && (nodes_listed == 2 || quorate_alone) ? "Pacemaker" : nullptr;
     }
 
-    std::uint64_t word() const { return (dlm ? 1U : 0U) | (pacemaker ? 2U : 0U) | (sbd ? 4U : 0U); }
-    static Fencers of(std::uint64_t word) { return {(word & 1U) != 0, (word & 2U) != 0, (word & 4U) != 0}; }
+    std::uint64_t word() const { return (dlm ? 1U : 0U) | (pacemaker ? 2U : 0U) | (sbd ? 4U : 0U) | (serving ? 8U : 0U); }
+    static Fencers of(std::uint64_t word) {
+        return {(word & 1U) != 0, (word & 2U) != 0, (word & 4U) != 0, (word & 8U) != 0};
+    }
 };
 
 }  // namespace motet::wire

@@ -8,7 +8,7 @@ namespace motet::wire {
 namespace {
 
 enum : std::uint8_t { kQuorate = 1, kAllNeedArbiter = 2, kTie = 4, kWasCutOff = 8 };
-enum : std::uint8_t { kByTotem = 1, kClosed = 2, kSuffers = 4, kHoldsCount = 8 };
+enum : std::uint8_t { kByTotem = 1, kClosed = 2, kSuffers = 4, kHoldsCount = 8, kMissesWitness = 16, kDown = 32 };
 constexpr std::size_t kFixedBytes = 33, kTieBytes = 8, kRunBytes = 6;
 
 auto runs_of(const std::vector<NodeId>& nodes) {
@@ -89,11 +89,15 @@ std::size_t encoded_size(const LinkReport& report) {
 
 void write_link_reports(Writer& out, const LinkReports& links) {
     out.u8((links.by_totem ? kByTotem : 0) | (links.closed ? kClosed : 0) | (links.suffers ? kSuffers : 0) |
-           (links.holds_count ? kHoldsCount : 0));
+           (links.holds_count ? kHoldsCount : 0) | (links.misses_witness ? kMissesWitness : 0) |
+           (links.down.empty() ? 0 : kDown));
     out.u32(links.part);
     out.u64(links.has_stamp);
     out.u8(static_cast<std::uint8_t>(links.reports.size()));
     for (const LinkReport& report : links.reports) write_report(out, report);
+    if (links.down.empty()) return;
+    out.u8(static_cast<std::uint8_t>(links.down.size()));
+    for (const LinkReports::Down& down : links.down) out.u32(down.node), out.u8(down.link);
 }
 
 Malformed read_link_reports(Reader& in, LinkReports& links) {
@@ -102,6 +106,7 @@ Malformed read_link_reports(Reader& in, LinkReports& links) {
     links.closed = (flags & kClosed) != 0;
     links.suffers = (flags & kSuffers) != 0;
     links.holds_count = (flags & kHoldsCount) != 0;
+    links.misses_witness = (flags & kMissesWitness) != 0;
     links.part = in.u32();
     links.has_stamp = in.u64();
     const std::uint8_t count = in.u8();
@@ -110,7 +115,10 @@ Malformed read_link_reports(Reader& in, LinkReports& links) {
     links.reports.resize(count);
     for (LinkReport& report : links.reports)
         if (const Malformed why = read_report(in, report); why != Malformed::none) return why;
-    return Malformed::none;
+    const std::uint8_t down = (flags & kDown) != 0 ? in.u8() : 0;
+    if (down > LinkReports::kDownMax) return Malformed::count;
+    for (std::uint8_t i = 0; i < down; ++i) links.down.push_back({in.u32(), in.u8()});
+    return in.ok() ? Malformed::none : Malformed::truncated;
 }
 
 }  // namespace motet::wire

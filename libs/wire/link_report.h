@@ -35,7 +35,11 @@ struct LinkReport {
 
 // The end of a heartbeat.
 struct LinkReports {
-    static constexpr std::size_t kReportsMax = 16;
+    static constexpr std::size_t kReportsMax = 16, kDownMax = 4;
+    struct Down {
+        NodeId node = 0;
+        std::uint8_t link = 0;
+    };
 
     // The sender's ring has a member that sends no reports, so Totem alone picks its members.
     bool by_totem = false;
@@ -45,6 +49,10 @@ struct LinkReports {
     std::uint32_t part = 0;       // digest() of the part that the sender would merge into; 0: none
     std::uint64_t has_stamp = 0;  // of the receiver's report as the sender has it; 0: none
     std::vector<LinkReport> reports;
+
+    // What the sender lacks for the next failure. Nothing is decided by it.
+    bool misses_witness = false;
+    std::vector<Down> down = {};  // its links to members; kDownMax of them stand for so many or more
 };
 
 std::size_t encoded_size(const LinkReport& report);

@@ -9,10 +9,12 @@ namespace {
 
 constexpr std::uint32_t kRecordFormat = 0x4D545701;
 constexpr std::uint64_t kTimeMax = std::uint64_t{1} << 62;
-constexpr std::array kFlags{&Request::released,  &Request::quorate, &Request::renews,  &Request::majority, &Request::half,
-                            &Request::preferred, &Request::asks,    &Request::counted, &Request::whole};
-constexpr std::array kAnswerFlags{&Answer::storing,     &Answer::slow_disk,    &Answer::failing_disk, &Answer::several_keys,
-                                  &Answer::earlier_key, &Answer::cluster_copy, &Answer::longer_lease};
+constexpr std::array kFlags{&Request::released, &Request::quorate,   &Request::renews, &Request::majority,
+                            &Request::half,     &Request::preferred, &Request::asks,   &Request::counted,
+                            &Request::whole,    &Request::serving};
+constexpr std::array kAnswerFlags{&Answer::storing,      &Answer::slow_disk,    &Answer::failing_disk,
+                                  &Answer::several_keys, &Answer::earlier_key,  &Answer::cluster_copy,
+                                  &Answer::longer_lease, &Answer::heeds_serving};
 
 template <class Message, std::size_t N>
 std::uint32_t packed(const Message& message, const std::array<bool Message::*, N>& flags) {

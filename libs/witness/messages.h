@@ -42,6 +42,7 @@ struct Request {
     bool asks = false;       // the ring has half of the votes, and no node outside holds a lease of this one
     bool counted = false;    // `quorate` is about this ring
     bool whole = false;      // the ring has all nodes
+    bool serving = false;    // the node runs the service that a split should not move
 
     // Of the session and the number; only the sender's process can make it.
     std::uint64_t signature = 0;
@@ -69,6 +70,7 @@ struct Answer {
     bool earlier_key = false;   // the request was not sealed with the newest
     bool cluster_copy = false;  // two processes call as the same node
     bool longer_lease = false;  // a node outside of the ring may hold a lease that outlasts one of the requested length
+    bool heeds_serving = true;  // a witness of 0.8 does not
     // Of the last request that was accepted in that session, if this one is behind it.
     std::uint64_t highest = 0, signature = 0;
 };

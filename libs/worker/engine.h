@@ -22,6 +22,7 @@
 #include "libs/quorum/need.h"
 #include "libs/wire/fencers.h"
 #include "libs/wire/leases.h"
+#include "libs/worker/pool_watch.h"
 #include "libs/worker/requests.h"
 
 namespace motet::worker {
@@ -92,6 +93,8 @@ public:
 
     // Of a limited user's request whose rule has Also::share or Also::key: the pool in which his share is used up, or null.
     virtual const pools::Pool* exhausted(const Asker&, ConnId, std::uint16_t, ByteView) const { return nullptr; }
+    // How full the pools are that would refuse root too, but for that of the connections. Asked like status_json().
+    virtual std::vector<PoolUse> pools_in_use() const { return {}; }
     // As in ipc::Service.
     virtual std::string_view group_of(ConnId) const { return {}; }
 

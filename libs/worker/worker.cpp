@@ -328,7 +328,7 @@ void Worker::publish_status(Instant now) {
     status_dirty_ = false;
     status_due_ = now + kStatusEvery;
     status_text_ = engine_->status_json();
-    add_slow_readers(now);
+    add_clients(now);
     if (resumable()) started_.journal->set_verdict(static_cast<std::uint64_t>(engine_->verdict()));
     metrics::StatusWriter(started_.status, metrics::kStatusArea).publish(status_text_, now.ns);
     publish_values(now);

@@ -13,6 +13,7 @@
 #include "libs/metrics/status_page.h"
 #include "libs/metrics/values.h"
 #include "libs/ring/ring.h"
+#include "libs/status/services.h"
 #include "libs/worker/engine.h"
 #include "libs/worker/guard.h"
 #include "libs/loop/spin.h"
@@ -90,7 +91,8 @@ private:
     void send_drops();
     void dump();
     void publish_status(Instant now);
-    void add_slow_readers(Instant now);
+    void add_clients(Instant now);
+    status::Clients::FullPool with_holder(const PoolUse& pool) const;
     void publish_values(Instant now);
 
     loop::Poller& poller_;
@@ -130,6 +132,8 @@ private:
     std::vector<metrics::ConnectionValues> connections_;
     std::uint64_t closed_ = 0;                  // clients that have gone
     Traffic traffic_;
+    PoolWatch pool_watch_;
+    std::size_t connections_max_ = started_.settings.config.value("ipc.connections_max"_key);
     std::vector<ConnId> awaited_readers_;       // the delivery cursor stays until they have read, or until this time
     Instant readers_due_;
     std::vector<ConnId> drops_;                 // still to be told to the supervisor

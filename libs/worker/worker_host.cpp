@@ -199,7 +199,10 @@ void Worker::on_control() {
             case control::Type::config:
                 log::take_packed(message_.as<control::Config>().logging);
                 if (message_.fds.size() == 1)
-                    if (const auto configuration = read_config(message_.fds[0])) guard_.configure(*configuration);
+                    if (const auto configuration = read_config(message_.fds[0])) {
+                        guard_.configure(*configuration);
+                        connections_max_ = configuration->value("ipc.connections_max"_key);
+                    }
                 [[fallthrough]];
             default:
                 if (!serving_) {   // not before the engine is what it was

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <map>
 #include <string>
 
 #include "libs/status/services.h"
@@ -31,12 +32,27 @@ void Traffic::values(metrics::ValueWriter& out) const {
     }
 }
 
-// One more field of the engine's object.
-void Worker::add_slow_readers(Instant now) {
+status::Clients::FullPool Worker::with_holder(const PoolUse& pool) const {
+    status::Clients::FullPool full;
+    full.name = pool.name, full.used = pool.used, full.all = pool.all;
+    std::map<std::int32_t, std::size_t> held;
+    clients_.describe([&](const ipc::ClientValues& client) {
+        const std::size_t sum = held[client.pid] += client.closed ? 0 : pool.held_by(client.id);
+        if (sum > full.held) full.held = sum, full.pid = client.pid, full.process = client.process;
+    });
+    return full;
+}
+
+// Further fields of the engine's object.
+void Worker::add_clients(Instant now) {
     constexpr std::size_t kShown = 8;
     const std::vector<ipc::SlowReader> slow = clients_.slow_readers(now);
-    if (slow.empty() || status_text_.size() <= 2 || !status_text_.ends_with('}')) return;
+    std::vector<PoolUse> pools = engine_->pools_in_use();
+    pools.push_back({pools::kConnections.name, clients_.clients(), connections_max_, [](ConnId) { return std::size_t{1}; }});
+    pools = pool_watch_.nearly_full(std::move(pools), now);
+    if ((slow.empty() && pools.empty()) || status_text_.size() <= 2 || !status_text_.ends_with('}')) return;
     status::Clients page;
+    for (const PoolUse& pool : pools) page.full_pools.push_back(with_holder(pool));
     for (const ipc::SlowReader& one : std::span(slow).first(std::min(slow.size(), kShown)))
         page.slow_readers.push_back({one.pid, one.uid, one.process, one.waiting});
     status_text_.back() = ',';

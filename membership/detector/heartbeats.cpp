@@ -188,6 +188,8 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
     peer.link.answered(beat.probe.number);
     update_reachable(from, peer);
     peer.round_trip = now - beat.probe.sent;
+    if (is_silent_again(peer, now)) peer.repeated_silence_ended_at = now;
+    if (now - peer.answered_at >= silence()) peer.silence_ended_at = now;
     peer.awaited_since = peer.answered_at = now;
     const Duration queued = peer.round_trip - peer.least_round_trip;
     peer.least_round_trip = std::min(peer.round_trip, peer.least_round_trip + queued / kAnswersToForget);
@@ -302,6 +304,8 @@ void Heartbeats::send(NodeId to, Peer& peer, wire::Heartbeat beat, Instant now) 
     map_.stamp(beat, peer, now);
     beat.links->closed = closed();
     beat.links->holds_count = holds_count_;
+    beat.links->misses_witness = config_.rule.has_witness() && !reaches_witness(now);
+    beat.links->down = links_down_;
     beat.has_reachable = peer.report.digest;
     if (peer.report.has_ours != digest_) {
         beat.reachable = reachable_;
@@ -374,8 +378,7 @@ void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
 // The witness gets sixteen requests in T, and is missed after half of them, as a link is.
 wire::LinkReport::Content Heartbeats::own_report(Instant now) const {
     const bool witness = config_.rule.has_witness();
-    const bool reached =
-        witness ? leases_.witness().heard_until() - config_.timeout / 2 > now : device_refused_until_ <= now;
+    const bool reached = witness ? reaches_witness(now) : device_refused_until_ <= now;
     return {.votes = config_.votes,
             .quorate = need_.has_quorum,
             .was_cut_off = was_cut_off_,
@@ -462,6 +465,16 @@ bool Heartbeats::answers(NodeId node, Instant now) const {
     if (!map_.chooses() || found == peers_.end()) return false;
     const Peer& peer = found->second;
     return peer.link.good() && !(peer.member && peer.session_since > now - config_.timeout);
+}
+
+bool Heartbeats::is_silent_again(const Peer& peer, Instant now) const {
+    return now - peer.answered_at >= silence() && peer.answered_at - peer.silence_ended_at < config_.timeout;
+}
+
+bool Heartbeats::flaps(NodeId node, Instant now) const {
+    const auto found = peers_.find(node);
+    if (found == peers_.end() || !found->second.heartbeats) return false;
+    return is_silent_again(found->second, now) || now - found->second.repeated_silence_ended_at < silence() * 2;
 }
 
 bool Heartbeats::believes(NodeId sender, NodeId given_up) const {

@@ -56,6 +56,7 @@ public:
 
     // As in wire::LinkReports.
     void on_holds_count(bool holds) { holds_count_ = holds; }
+    void on_links_down(std::vector<wire::LinkReports::Down> links) { links_down_ = std::move(links); }
 
     // Before the leases are told the same. Ascending.
     void set_members(std::span<const NodeId> members);
@@ -78,6 +79,8 @@ public:
     // By lost probes and not by time, so that a pause of this node is held against nobody.
     // A member that has just restarted is in a ring of its own.
     bool answers(NodeId node, Instant now) const;
+    // Whether it answers no probe for a fifth of T, or did not until a moment ago, and that not for the first time.
+    bool flaps(NodeId node, Instant now) const;
     // Whether to follow a member in giving a node up. One that has just gone deaf gives healthy nodes up before any report
     // shows that.
     bool believes(NodeId sender, NodeId given_up) const;
@@ -102,6 +105,8 @@ public:
     }
 
 private:
+    Duration silence() const { return config_.timeout / 5; }
+    bool is_silent_again(const Peer& peer, Instant now) const;
     static constexpr std::int64_t kProbesPerLeaseInDoubt = 128;
     // A probe with news waits so many times as long as the last round trip has spent in queues.
     static constexpr std::int64_t kBackOff = 4;
@@ -114,6 +119,7 @@ private:
     static constexpr std::int64_t kAnswersToForget = 64;
 
     Duration round() const { return config_.timeout / leases::kRoundsPerLease; }
+    bool reaches_witness(Instant now) const { return leases_.witness().heard_until() - config_.timeout / 2 > now; }
     wire::LinkReport::Content own_report(Instant now) const;
     Duration shortest_timeout() const;
     void follow_reach(Instant now);
@@ -144,6 +150,7 @@ private:
     quorum::Need need_;
     Instant device_refused_until_;  // Its vote would have counted, and the quorum device has not given it.
     bool ring_works_ = false, was_cut_off_ = false, holds_count_ = false;
+    std::vector<wire::LinkReports::Down> links_down_;
     Instant followed_at_, follow_due_;
     Instant closed_until_;  // to merges; zero: open
     Instant round_due_, deadline_;

@@ -34,6 +34,8 @@ bool LinkMap::take(NodeId from, Peer& peer, const wire::Heartbeat& beat, Instant
     peer.report.holds_count = beat.links && beat.links->holds_count;
     peer.report.part = beat.links ? beat.links->part : 0;
     if (!beat.links) return chose;
+    peer.report.misses_witness = beat.links->misses_witness;
+    peer.report.down = beat.links->down;
     peer.report.has_stamp = beat.links->has_stamp;
     bool news = chose != peer.chooses() || was_closed != peer.report.closed || suffered != peer.report.suffers;
     // A node leaves its report out only if this one has it.

@@ -31,7 +31,8 @@ struct Report {
     Instant waits_until{};
 
     // As in wire::LinkReports.
-    bool by_totem = false, closed = false, suffers = false, holds_count = false;
+    bool by_totem = false, closed = false, suffers = false, holds_count = false, misses_witness = false;
+    std::vector<wire::LinkReports::Down> down;
     std::uint32_t part = 0;
     std::uint64_t has_stamp = 0;
 
@@ -63,7 +64,8 @@ struct Peer {
     Duration least_round_trip = seconds(60);  // of the recent answers
     Instant awaited_since;                    // the last answer, or the first probe after it if none was under way
     Instant answered_at;
-    Instant usable_since;  // when the link last became so
+    Instant silence_ended_at, repeated_silence_ended_at;  // of a fifth of T or more
+    Instant usable_since;                                 // when the link last became so
     Report report;
 
     // For LinkMap.

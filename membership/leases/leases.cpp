@@ -289,6 +289,10 @@ bool Leases::holds_majority(Instant now) const {
     return !ringless_ && config_.rule.is_majority(nodes) && (has_device() || config_.rule.is_quorum(nodes, false));
 }
 
+bool Leases::is_quorum_by_votes(std::span<const NodeId> nodes) const {
+    return config_.rule.is_majority(nodes) && config_.rule.is_quorum(nodes, false);
+}
+
 bool Leases::needs_new_ring(Instant now) const {
     return !ringless_ && confirmed() && lacks_lease_of(now) == 0 && (quorum_.lapsed || has_broken_lease(now));
 }

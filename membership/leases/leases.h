@@ -131,7 +131,12 @@ public:
     Instant granted_until(NodeId node) const { return peers_.at(node).granted.until(); }
     // Whether the members have more than half of the nodes' votes.
     bool is_majority() const { return majority_; }
-    // Whether their ring has to wait for inherited leases too.
+    // Whether these nodes have that, and need no other vote for quorum.
+    bool is_quorum_by_votes(std::span<const NodeId> nodes) const;
+    bool has_half_of_the_votes(std::span<const NodeId> nodes) const {
+        return config_.rule.votes_of(nodes) * 2 >= config_.rule.node_votes();
+    }
+    // Whether the ring has to wait for inherited leases too.
     bool minds_inherited() const;
     // What keeps the vote of a device from counting; it is over if nothing does.
     Wait device_wait() const;

@@ -59,6 +59,9 @@ witness::Request WitnessClient::ask(const Ring& ring, std::vector<NodeId> reache
     request.majority = config_.rule.is_quorum(request.reached, false);
     request.half = !ringless && is_half(config_.rule, request.reached);
     request.preferred = std::ranges::binary_search(request.reached, config_.preferred);
+    // A split is decided once, so a node that has lost the majority stands by what it has said before.
+    if (request.majority) said_serving_ = serves_;
+    request.serving = said_serving_;
     request.asks = stands && is_half(config_.rule, request.ring) && leases_.confirmed() && leases_.wait(true).until <= now;
     request.counted = stands && ring.synchronised;
     request.whole = request.ring.size() == config_.rule.nodes.size();

@@ -27,6 +27,9 @@ public:
     explicit WitnessClient(Leases& leases) : leases_(leases) {}
     void reconfigure(Config config, bool asks, Instant now);
 
+    // Whether this node runs the service that a split should not move.
+    void set_serving(bool is) { serves_ = is; }
+
     void ask_soon(Instant now) { due_ = asks_ ? now : kNever; }
     Instant deadline() const { return due_; }
     // `reached`: the members with a usable link, ascending and with this node.
@@ -48,6 +51,7 @@ private:
     Leases& leases_;
     Config config_;
     bool asks_ = false;
+    bool serves_ = false, said_serving_ = false;
     Instant due_ = kNever;
     Instant excused_at_;  // when a confirmation has last had to wait for a lease, or for the disk of the witness
     witness::Answer last_;

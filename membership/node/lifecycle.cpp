@@ -54,6 +54,7 @@ void Lifecycle::follow_workers(Instant now) {
     workers_.advance(now);
     const bool sbd = workers_.fencers().sbd;
     node_.set_under_sbd(sbd, now);
+    node_.set_serving(workers_.fencers().serving);
     const ServiceSet blocking = workers_.blocking();
     if (sbd_done_at_ <= now) sbd_done_at_ = kNever;
     if ((blocking != 0 || sbd_done_at_ != kNever || node_.rolled_back()) == node_.isolated()) return;

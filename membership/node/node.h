@@ -134,6 +134,9 @@ public:
     bool on_witness(ByteView bytes, Instant now);
     // What the disk has of leases().choice().
     void on_stored_choice(leases::WitnessChoice::Choice choice) { leases_.choice().on_stored(choice); }
+    void set_serving(bool is) { witness_.set_serving(is); }
+    // The other members are told, and only show it.
+    void set_links_down(std::vector<wire::LinkReports::Down> links) { heartbeats_.on_links_down(std::move(links)); }
     const leases::WitnessClient& witness() const { return witness_; }
     bool hears_witness(Instant now) const { return leases_.witness().heard_until() > now; }
     void on_time(Instant now);
@@ -201,6 +204,7 @@ private:
     std::vector<NodeId> outside(std::span<const NodeId> nodes) override;
     bool answers(NodeId node) override { return heartbeats_.answers(node, now_); }
     bool believes(NodeId sender, NodeId given_up) override { return heartbeats_.believes(sender, given_up); }
+    bool has_bad_link_but_to(NodeId next) override;
     void leaves_for_missing_frames() override;
     void lease_table(const wire::LeaseTable& table) override;
     void granted(NodeId to, Instant until) override { transport_.store_grant(to, until); }
@@ -217,6 +221,8 @@ private:
     // node_leases.cpp
     void on_heartbeat(ByteView frame);
     void note_kind(ByteView frame);
+    bool holds_up_a_quorum() const;
+    std::vector<NodeId> in_the_way() const;
     void depart(wire::Departure reason, std::string detail = {});
     void stay_alone(Instant until, wire::Departure reason, std::string detail);
     bool ring_works() const;

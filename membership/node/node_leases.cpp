@@ -87,11 +87,46 @@ bool Node::ring_works() const {
     return ring_monitor_.has_worked(times.token + times.consensus, times.token, now_) && leases_.lacks_lease_of(now_) == 0;
 }
 
+bool Node::has_bad_link_but_to(NodeId next) {
+    return std::ranges::any_of(heartbeats_.peers(), [next](const auto& each) {
+        return each.second.member && each.first != next && !each.second.link.good();
+    });
+}
+
+// After a boot this node alone waits for a lost node's lease. Were it to boot again and again, the others would wait for
+// ever.
+bool Node::holds_up_a_quorum() const {
+    const Wait own = held_.wait(now_);
+    if (totem_.state() != totem::State::operational || own.reason != Wait::For::inherited_lease) return false;
+    std::vector<NodeId> quorate;
+    Instant others_wait = now_;
+    for (const auto& [node, peer] : heartbeats_.peers()) {
+        if (!peer.member) continue;
+        if (peer.report.quorate) quorate.push_back(node);
+        others_wait = std::max(others_wait, peer.report.waits_until);
+    }
+    return own.until > others_wait + config_.timeout() / 4 && leases_.is_quorum_by_votes(quorate);
+}
+
+// Nodes that stutter, or come and go, can keep a ring from forming until the healthy ones have to step aside too.
+std::vector<NodeId> Node::in_the_way() const {
+    if (!leases_.quorate() || stale_view_.in_vain_for(now_) < config_.timeout()) return {};
+    std::vector<NodeId> steady, others;
+    for (const NodeId node : totem_.considered()) (heartbeats_.flaps(node, now_) ? others : steady).push_back(node);
+    return leases_.has_half_of_the_votes(steady) ? others : std::vector<NodeId>();
+}
+
 // Totem notices silence, but a link that loses most packets can keep it forming rings for ever.
 void Node::detect_failures() {
     // Nobody fences a node that the clients still take for a member.
     if (leases_.quorate() && stale_view_.in_vain_for(now_) >= config_.timeout() * 3 / 2 && totem_.considered().size() > 1) {
         depart(wire::Departure::missing_frames, "no ring has formed since it lost a member");
+        return totem_.step_aside(now_, *this);
+    }
+    if (const std::vector<NodeId> nodes = in_the_way(); !nodes.empty()) return totem_.give_up(nodes, now_, *this);
+    if (holds_up_a_quorum()) {
+        heartbeats_.stay_alone(held_.wait(now_).until);
+        depart(wire::Departure::booted);
         return totem_.step_aside(now_, *this);
     }
     if (heartbeats_.has_to_part(now_))

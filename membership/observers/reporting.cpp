@@ -37,6 +37,7 @@ const char* name_of(wire::Departure departure) {
         case wire::Departure::disk: return "disk";
         case wire::Departure::late_worker: return "late-worker";
         case wire::Departure::rolled_back: return "rolled-back";
+        case wire::Departure::booted: return "booted";
         default: return "unknown";
     }
 }

@@ -104,6 +104,21 @@ void fill_links(Page& page, const config::TotemSettings& settings, const transpo
     for (const transport::HandleStatistic& s : transport.handle_statistics()) knet.all.emplace_back(s.name, s.value);
 }
 
+Page::Told told_by(const detector::Peers& peers) {
+    Page::Told told;
+    for (const auto& [id, peer] : peers) {
+        if (!peer.member || !peer.heartbeats || !peer.sends_links) continue;
+        told.by.push_back(id);
+        if (peer.report.misses_witness) told.misses_witness.push_back(id);
+        if (peer.report.down.size() == wire::LinkReports::kDownMax ||
+            told.down.size() + peer.report.down.size() > kLinksShown)
+            told.has_more_down.push_back(id);
+        for (const wire::LinkReports::Down& down : peer.report.down)
+            if (told.down.size() < kLinksShown) told.down.push_back({id, down.node, down.link});
+    }
+    return told;
+}
+
 status::Counters counters_of(const node::Node& node, const transport::Counters& t) {
     const totem::Counters& c = node.totem().counters();
     return {{
@@ -192,6 +207,7 @@ std::string status_json(const config::TotemSettings& settings, const node::Node&
             peer.report.departure == wire::Departure::stalled || peer.report.departure == wire::Departure::late_worker;
         if (hung && !peer.report.admits && peer.link.usable()) page.peers_alone.push_back(id);
     }
+    page.told = told_by(node.heartbeats().peers());
     page.late_workers = late_workers;
     page.stays_alone = node.heartbeats().closed();
     page.counters = counters_of(node, transport.counters());

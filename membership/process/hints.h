@@ -1,4 +1,5 @@
 // What Totem and the heartbeats know of losses is passed on to the transport, which may have another way for the frames.
+// The heartbeats learn which of its links are down.
 #pragma once
 #include <utility>
 
@@ -34,6 +35,12 @@ public:
             transport.vouch(id, loses || peer.link.suspected() ? Instant{} : peer.answered_at);
         }
         transport.on_time(now);
+        std::vector<wire::LinkReports::Down> down;
+        for (const transport::LinkState& link : transport.links())
+            if (!link.connected && down.size() < wire::LinkReports::kDownMax &&
+                std::ranges::contains(node.totem().members(), link.peer))
+                down.push_back({link.peer, static_cast<std::uint8_t>(link.link)});
+        node.set_links_down(std::move(down));
     }
 
 private:

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <filesystem>
 #include <mutex>
+#include <set>
 #include <thread>
 #include <tuple>
 
@@ -84,9 +85,12 @@ Result<RingFile> RingFile::open(const std::string& state_dir, NodeId self, const
     // Without this file each start is as after a crash.
     const std::string stopped = state_dir + "/stopped_" + std::to_string(self);
     writer->stopped_file = UniqueFd(::open(stopped.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600));
-    const std::string of_corosync = corosync_dir + "/ringid_" + std::to_string(self);
-    if (std::error_code missing; !std::filesystem::equivalent(path, of_corosync, missing))
-        file.corosync_seq_ = number_in(UniqueFd(::open(of_corosync.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)));
+    // Corosync may have run with a file that names no directory.
+    for (const std::string& directory : std::set<std::string>{corosync_dir, kCorosyncDir}) {
+        const std::string of_corosync = directory + "/ringid_" + std::to_string(self);
+        if (std::error_code missing; !std::filesystem::equivalent(path, of_corosync, missing))
+            file.corosync_seq_ += number_in(UniqueFd(::open(of_corosync.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)));
+    }
     if (number_in(writer->stopped_file) == seq + file.corosync_seq_) file.stopped_in_ = seq;
     writer->wanted = file.reserve_.wanted();
     writer->write(writer->wanted);

@@ -37,7 +37,8 @@ bool Core::judge_relay(const wire::Token& token, std::optional<Duration> away) {
 bool Core::relays(const SendQueue& queue) {
     if (!relays_ || !repairs() || queue.empty()) return false;
     const std::size_t packets = (queue.pending() + carrier_max() - 1) / carrier_max();
-    return relay_.takes(packets, config_.relay == Config::Relay::always, now_);
+    // Each copy that is lost on a bad link has to be asked for and repeated, which a saturated ring has no room for.
+    return relay_.takes(packets, config_.relay == Config::Relay::always || out_->has_bad_link_but_to(next_), now_);
 }
 
 // It fills the last carrier, or a new one.

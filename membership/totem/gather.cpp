@@ -23,9 +23,10 @@ void Core::enter_gather() {
     if (state_ == State::recovery) restore_snapshot();
     ++counters_.gather_entered;
     ++changes_;
+    has_spared_ &= state_ == State::gather;
     state_ = State::gather;
     discard_token_ = true;
-    originated_ = has_spared_ = false;
+    originated_ = false;
     rest_.on_ring_broken();
     carrier_.clear();
     relays_ = false;

@@ -61,6 +61,7 @@ bool Relay::begin_visit(const Rotation& rotation, Instant now) {
 
 bool Relay::takes(std::size_t packets, bool always, Instant now) {
     const bool busy = always ? members_ > 2 : members_ >= kMembersLeast && (crowded_ || packets > kBulkPackets);
+    if (always) trial_bytes_ = 0;
     if (!busy || gives_way(now) || trial_bytes_ != 0) return false;
     since_use_ = 0;
     return true;

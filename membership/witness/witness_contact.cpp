@@ -159,6 +159,7 @@ std::optional<status::Membership::Witness> WitnessContact::state(const node::Nod
     out.key = witness::fingerprint(routes.kept());
     out.lacks_key = routes.kept() != routes.key();
     out.cluster_copy = node.hears_witness(now) && node.witness().last_answer().cluster_copy;
+    out.heeds_serving = node.hears_witness(now) && node.witness().last_answer().heeds_serving;
     for (const witness::Routes::Route& route : routes.all())
         if (route.key == routes.kept()) out.addresses.push_back({route.address, route.answers()});
     out.troubles = {troubles_};

@@ -23,8 +23,8 @@ namespace fs = std::filesystem;
 constexpr off_t kFileMax = 4 << 20;  // no file of ours is so long
 
 std::vector<std::string> state_files(const std::string& directory) {
-    constexpr std::array<std::string_view, 8> kNames = {
-        "ringid_",           "lease_",      "witness_",   "udps_incarnation_",
+    constexpr std::array<std::string_view, 9> kNames = {
+        "ringid_",           "lease_",      "stopped_",   "witness_", "udps_incarnation_",
         "rdma_incarnation_", "ev_tracking", "events.log", "audit.log"};
     std::vector<std::string> names;
     std::error_code absent;

@@ -22,7 +22,7 @@ public:
         pass(chance_.between(timeout_us_, 2 * timeout_us_));
         switch (chance_.below(16)) {
             case 0: half_dies(); break;
-            case 1: split(); break;
+            case 1: plan_.seed % 3 == 0 ? serving_half_wins() : split(); break;
             case 2: witness_fails(); break;
             case 3: power_cut(); break;
             case 4: short_cut(); break;
@@ -36,6 +36,7 @@ public:
             case 12: restored_behind_a_cut(); break;
             default: history(); break;
         }
+        if (!decided_by_rank_) move_service();
         return finish();
     }
 
@@ -117,7 +118,32 @@ private:
         add(Act::witness_restore);
     }
 
+    // The preference changes at any moment, and any number of nodes may claim it.
+    void move_service() {
+        const std::int64_t end_us = now_us_;
+        for (std::uint32_t n = number(0, 8); n > 0; --n) {
+            now_us_ = chance_.between(kStandsUs, end_us);
+            add(Act::serve, number(1, plan_.nodes)).other = chance_.percent(70) ? 1 : 0;
+        }
+        now_us_ = end_us;
+    }
+
+    // The service ends there while the losers still have their leases, and one of those claims it.
+    void serving_half_wins() {
+        decided_by_rank_ = true;
+        add(Act::serve, winners_[0]).other = 1;
+        pass(timeout_us_ / 2);
+        add(Act::partition).components = {winners_};
+        const std::int64_t split_us = now_us_;
+        pass(chance_.between(timeout_us_ / 2, 2 * timeout_us_));
+        add(Act::serve, winners_[0]).other = 0;
+        add(Act::serve, losers_[0]).other = 1;
+        now_us_ = split_us;
+        goes_on_within(2 * timeout_us_);
+    }
+
     void split() {
+        decided_by_rank_ = true;
         if (std::ranges::count(losers_, plan_.prefer) != 0) {
             const std::uint32_t way = number(0, 2);
             const bool lossy = chance_.percent(30);
@@ -289,7 +315,7 @@ private:
     Ids winners_, losers_;
     std::uint32_t usual_loss_ = 0, key_ = 0;
     std::int64_t disk_us_ = 0;
-    bool two_paths_ = false;
+    bool two_paths_ = false, decided_by_rank_ = false;
 };
 
 }  // namespace

@@ -37,6 +37,7 @@ public:
     Plan draw() {
         if (chance_.percent(8)) return back_as_t_ends();
         if (chance_.percent(15)) return two_faults_within_t();
+        if (chance_.percent(10)) return death_beside_a_flapping_node();
         Graph graph;
         plan_.nodes = number(3, 7);
         plan_.heavy = chance_.percent(15) ? number(1, plan_.nodes) : 0;
@@ -101,6 +102,26 @@ private:
             pass(chance_.between(0, timeout_us_ * 3 / 4));
         }
         now_us_ = t_ends_us + timeout_us_;
+        return finish();
+    }
+
+    // That node stutters, or boots again and again.
+    Plan death_beside_a_flapping_node() {
+        plan_.nodes = number(5, 7);
+        plan_.boots = 1;
+        const Ids order = shuffled(up_to(plan_.nodes));
+        keep(without(up_to(plan_.nodes), {order[0], order[1]}), now_us_);
+        pass(chance_.between(0, timeout_us_));
+        add(Act::crash, order[0]);
+        pass(chance_.between(0, timeout_us_));
+        const bool stutters = chance_.percent(50);
+        const std::int64_t away_us = chance_.between(timeout_us_ / 5, timeout_us_ * (stutters ? 2 : 5) / 5);
+        const std::int64_t back_us = chance_.between(1000, stutters ? timeout_us_ / 10 : timeout_us_);
+        for (const std::int64_t end_us = now_us_ + 5 * timeout_us_; now_us_ < end_us; pass(back_us)) {
+            add(stutters ? Act::pause : Act::crash, order[1]).a = stutters ? static_cast<std::uint64_t>(away_us) : 0;
+            pass(away_us);
+            if (!stutters) add(Act::start, order[1]);
+        }
         return finish();
     }
 

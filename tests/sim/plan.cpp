@@ -17,7 +17,7 @@ constexpr Word kActs[] = {{"start", Act::start}, {"crash", Act::crash}, {"stop",
                           {"partition", Act::partition}, {"heal", Act::heal}, {"cut", Act::cut}, {"mend", Act::mend}, {"deaf", Act::deaf}, {"hear", Act::hear}, {"loss", Act::loss}, {"link-loss", Act::link_loss}, {"interface", Act::interface},
                           {"slow", Act::slow}, {"starve", Act::starve}, {"disk-fails", Act::disk_fails}, {"disk-works", Act::disk_works}, {"disk-hangs", Act::disk_hangs}, {"mtu", Act::mtu}, {"lag", Act::lag},
                           {"witness-loss", Act::witness_loss}, {"witness-stop", Act::witness_stop}, {"witness-start", Act::witness_start},
-                          {"witness-path", Act::witness_path}, {"witness-name", Act::witness_name}, {"witness-rekey", Act::witness_rekey}, {"witness-disk", Act::witness_disk},
+                          {"serve", Act::serve}, {"witness-path", Act::witness_path}, {"witness-name", Act::witness_name}, {"witness-rekey", Act::witness_rekey}, {"witness-disk", Act::witness_disk},
                           {"witness-add", Act::witness_add}, {"witness-second", Act::witness_second}, {"witness-reinstall", Act::witness_reinstall},
                           {"witness-wipe", Act::witness_wipe}, {"witness-restore", Act::witness_restore}, {"jitter", Act::jitter}, {"replace-worker", Act::replace_worker}, {"replace-membership", Act::replace_membership}, {"new-key", Act::new_key}, {"give", Act::give}, {"reload", Act::reload}, {"join", Act::join}, {"leave", Act::leave},
                           {"device-loss", Act::device_loss}, {"token", Act::token}, {"edit", Act::edit}, {"limit-network", Act::limit_network}, {"ask", Act::ask}, {"finalize", Act::finalize}, {"disconnect", Act::disconnect}, {"send", Act::multicast}, {"send-parts", Act::parts}};
@@ -130,7 +130,7 @@ bool parse_act(const std::vector<std::string>& words, std::size_t i, Step& s) {
         s.a = static_cast<std::uint64_t>(us);
         break;
     }
-    case Act::cut: case Act::mend:
+    case Act::cut: case Act::mend: case Act::serve:
         if (!next(node) || !next(other)) return false;
         break;
     case Act::witness_path: case Act::witness_name: case Act::witness_rekey: case Act::witness_disk: case Act::witness_add:
@@ -306,7 +306,7 @@ std::string to_text(const Step& s) {
         }
         break;
     case Act::pause: case Act::hang: case Act::roll_back: case Act::slow: case Act::starve: case Act::replace_membership: out << ' ' << s.node << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
-    case Act::cut: case Act::mend: out << ' ' << s.node << ' ' << s.other; break;
+    case Act::cut: case Act::mend: case Act::serve: out << ' ' << s.node << ' ' << s.other; break;
     case Act::fault: out << ' ' << s.node << ' ' << kProcessNames.at(s.other) << ' ' << kFaultNames.at(s.b) << ' ' << millis(static_cast<std::int64_t>(s.a)); break;
     case Act::link_loss: out << ' ' << s.node << ' ' << s.other << ' ' << s.b << ' ' << s.a; break;
     case Act::witness_path: case Act::witness_name: case Act::witness_rekey: case Act::witness_disk: case Act::witness_add:

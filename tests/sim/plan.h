@@ -53,6 +53,7 @@ enum class Act : std::uint8_t {
     witness_path,    // node (0: all), other: an address; a: 1 it loses all requests, 2 all answers, 3 both
     witness_name,    // node (0: all) finds the addresses with the bits of a
     witness_rekey,   // node (0: all) has the cluster's key number a
+    serve,           // node, other: 1 it runs the service that the witness prefers, 0 no longer
     witness_disk,    // a write takes a microseconds; other 1: and fails
     witness_add,     // it gets key number a, and restarts
     witness_second, witness_reinstall,   // another machine gets the key; the first one does, on an empty disk

@@ -126,7 +126,7 @@ private:
     File on_disk_, in_force_;
     Edit edit_, readable_edit_;     // on its disk, and the last one that was not broken
     RingId complete_;           // the last ring that was synchronised
-    bool paused_ = false, stopping_ = false, disk_fails_ = false, worker_scheduled_ = false, keys_scheduled_ = false, ready_ = false, transitional_ = false, unsubmitted_ = false;
+    bool serving_ = false, paused_ = false, stopping_ = false, disk_fails_ = false, worker_scheduled_ = false, keys_scheduled_ = false, ready_ = false, transitional_ = false, unsubmitted_ = false;
     bool disk_hangs_ = false, lost_peers_ = false;
     std::uint64_t at_risk_since_ = 0;       // this ring, in which it has lost peers that it needs, under sbd and without a disk
     // What its client of quorum reads, how many of those members have left, and how long ago the last one has.

@@ -633,6 +633,7 @@ void World::take_step(const Step& step) {
     case Act::jitter: network_.set_jitter(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;
     case Act::witness_path: case Act::witness_name: case Act::witness_rekey: case Act::witness_disk: case Act::witness_add: case Act::witness_second: case Act::witness_reinstall:
     case Act::witness_loss: case Act::witness_stop: case Act::witness_start: case Act::witness_wipe: case Act::witness_restore: witness_.take_step(step); break;
+    case Act::serve: at(step.node).serving_ = step.other != 0; break;
     case Act::device_loss: arbiter_.lose(step.node); break;
     case Act::token: change_token(at(step.node), milliseconds(static_cast<std::int64_t>(step.a)), static_cast<TokenChange>(step.b)); break;
     case Act::mtu: network_.set_mtu(step.node, step.other, static_cast<std::uint32_t>(step.a)); break;

@@ -36,7 +36,7 @@ bool SimNode::works(Process worker) {
 }
 
 wire::Fencers SimNode::fencers() {
-    if (!processes_) return {.sbd = id_ % 2 == 1};
+    if (!processes_) return {.sbd = id_ % 2 == 1, .serving = serving_};
     const wire::Fencers all = wire::Fencers::of(world_.plan_.fencers);
     const std::size_t members = world_.history_.nodes[id_].last_members.size();
     return {.dlm = all.dlm && members > 1, .pacemaker = all.pacemaker && members > 1, .sbd = all.sbd && members > 0};

@@ -62,7 +62,11 @@ Voter::Rank Voter::rank(const Request& request, Instant now) const {
         return has(request.reached, node) &&
                with_missed(client.lost, static_cast<std::uint64_t>(overdue)).count() > kLostMax;
     });
-    return {request.renews, is_candidate(request, now), !lossy, request.preferred, ~request.reached.front()};
+    const bool serves = std::ranges::any_of(request.reached, [&](NodeId node) {
+        const Request* const member = recent(node, now);
+        return member != nullptr && member->serving;
+    });
+    return {request.renews, is_candidate(request, now), !lossy, serves, request.preferred, ~request.reached.front()};
 }
 
 bool Voter::has_lost(const Request& request, Instant now) const {

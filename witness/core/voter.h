@@ -28,7 +28,7 @@ private:
         Instant heard, granted_until;
         Losses lost;
     };
-    using Rank = std::tuple<bool, bool, bool, bool, NodeId>;  // the higher one wins
+    using Rank = std::tuple<bool, bool, bool, bool, bool, NodeId>;  // the higher one wins
 
     Answer judge(Client& client, Answer answer, Instant now);
     Client* accept(const Request& request, Instant now);

@@ -28,6 +28,9 @@ public:
     void on_disconnect(ConnId conn) override { core_.on_disconnect(conn); }
     bool is_pure_request(std::uint8_t number) const override;
     const pools::Pool* no_track_for(const worker::Asker& asker, ConnId conn, ByteView payload) const override;
+    std::vector<worker::PoolUse> pools_in_use() const override {
+        return {{pools::kTracks.name, core_.tracks(), pools::kTracks.all, [this](ConnId conn) { return core_.tracks(conn); }}};
+    }
     void settle() override;
 
     bool wants_statistics() const { return core_.anybody_tracks_statistics(); }

@@ -113,7 +113,10 @@ void Engine::on_request(ConnId conn, std::uint16_t type, std::uint64_t request, 
         client->second.part = part->number();
         part->on_connect(conn, client->second.pid, client->second.uid, client->second.gid);
     }
+    const Fill before = filled();
     part->on_request(conn, wire::confdb_client::number_of(type), request, payload);
+    if (const Fill after = filled(); after != before)
+        for (std::size_t i = 0; i < after.size(); ++i) added_[conn].at(i) += after.at(i) - before.at(i);
     settle();
 }
 
@@ -122,6 +125,7 @@ void Engine::on_disconnect(ConnId conn) {
     if (client == clients_.end()) return;
     Part* part = client->second.part ? numbered(*client->second.part) : nullptr;
     clients_.erase(client);
+    added_.erase(conn);
     if (part != nullptr) part->on_disconnect(conn);
     settle();
 }
@@ -136,6 +140,22 @@ const pools::Pool* Engine::exhausted(const worker::Asker& asker, ConnId conn, st
     pools::Use use{.all_users = store_.cost()};
     for (const std::string& prefix : asker.rights.cmap_prefixes) use.user += store_.cost(prefix);
     return pools::kStore.has_room(use, payload.size() + pools::kEntryCost) ? nullptr : &pools::kStore;
+}
+
+Engine::Fill Engine::filled() const {
+    return {static_cast<std::int64_t>(store_.bytes()), static_cast<std::int64_t>(store_.keys()), static_cast<std::int64_t>(store_.objects())};
+}
+
+std::vector<worker::PoolUse> Engine::pools_in_use() const {
+    const auto added = [this](std::size_t what) {
+        return [this, what](ConnId conn) { return static_cast<std::size_t>(added_.contains(conn) ? std::max<std::int64_t>(added_.at(conn).at(what), 0) : 0); };
+    };
+    const Limits& most = store_.limits();
+    std::vector<worker::PoolUse> pools{{"bytes of keys and objects", store_.bytes(), most.bytes, added(0)},
+                                       {"keys", store_.keys(), most.keys, added(1)},
+                                       {"objects", store_.objects(), most.objects, added(2)}};
+    for (const Part* part : parts_) pools.append_range(part->pools_in_use());
+    return pools;
 }
 
 bool Engine::is_pure_request(ConnId conn, std::uint16_t type) const {

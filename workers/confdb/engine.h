@@ -34,6 +34,7 @@ public:
     void on_disconnect(ConnId conn) override;
     worker::Target target_of(std::uint16_t type, ByteView payload) const override;
     const pools::Pool* exhausted(const worker::Asker& asker, ConnId conn, std::uint16_t type, ByteView payload) const override;
+    std::vector<worker::PoolUse> pools_in_use() const override;
     Instant deadline() const override;
     void on_time(Instant now) override;
     bool synchronised() const override { return synchronised_; }
@@ -55,6 +56,8 @@ private:
         std::optional<wire::confdb_client::Part> part;   // none before its first request
         MOTET_FIELDS(pid, uid, gid, part)
     };
+    using Fill = std::array<std::int64_t, 3>;   // of the store: bytes, keys and objects
+    Fill filled() const;
     Part* serving(std::uint32_t service) const;
     Part* numbered(wire::confdb_client::Part number) const;
     void settle();
@@ -72,6 +75,7 @@ private:
     std::unique_ptr<ObjectsPart> objects_;
     std::array<Part*, 3> parts_{};
     std::map<ConnId, Client> clients_;
+    std::map<ConnId, Fill> added_;   // by each client, as keys have no owner. It is only shown, so no snapshot has it.
     bool synchronised_ = false;
     // The state was taken up from a process that died: it is compared with what is in force now. `unknown`: a configuration
     // has come since, so the two cannot be compared.

@@ -26,6 +26,9 @@ public:
     const pools::Pool* no_track_for(const worker::Asker& asker, ConnId, ByteView) const override {
         return pools::kTracks.has_room(asker.use([this](ConnId conn) { return core_.tracks(conn); })) ? nullptr : &pools::kTracks;
     }
+    std::vector<worker::PoolUse> pools_in_use() const override {
+        return {{pools::kTracks.name, core_.tracks(), pools::kTracks.all, [this](ConnId conn) { return core_.tracks(conn); }}};
+    }
 
 private:
     worker::Host& host_;

@@ -51,6 +51,7 @@ public:
     virtual bool is_pure_request(std::uint8_t) const { return false; }   // as worker::Engine's
     // Of a request for a track; as worker::Engine::exhausted().
     virtual const pools::Pool* no_track_for(const worker::Asker&, ConnId, ByteView) const { return nullptr; }
+    virtual std::vector<worker::PoolUse> pools_in_use() const { return {}; }
 
     virtual Instant deadline() const { return kNever; }
     virtual void on_time(Instant) {}

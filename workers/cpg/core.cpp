@@ -58,6 +58,7 @@ void Core::on_disconnect(ConnId conn, Output& out) { state_->on_disconnect(conn,
 bool Core::synchronised() const { return state_->synchronised(); }
 std::string Core::status_json(Instant now) const { return state_->status_json(now); }
 Holdings Core::holdings(ConnId conn) const { return state_->holdings(conn); }
+AllHoldings Core::holdings() const { return state_->holdings(); }
 std::vector<ConnId> Core::lockspaces_losing_a_node() const { return state_->lockspaces_losing_a_node(); }
 wire::Fencers Core::fencers() const { return state_->fencers(); }
 std::size_t Core::processes() const { return state_->processes(); }

@@ -46,6 +46,11 @@ struct Holdings {
     std::size_t iteration_entries = 0;
 };
 
+// What all connections hold together.
+struct AllHoldings {
+    std::size_t memberships = 0, long_messages = 0, iteration_entries = 0;
+};
+
 class State;  // core.cpp
 
 class Core {
@@ -73,6 +78,7 @@ public:
     bool synchronised() const;      // clients may send
     std::string status_json(Instant now = {}) const; // groups and members, bounded; for the status page
     Holdings holdings(ConnId conn) const;
+    AllHoldings holdings() const;
     wire::Fencers fencers() const;
     // Before on_activate(): the connections of dlm_controld that will be told of a lost node. If it finds the news of quorum
     // waiting too, it takes that first, and closes DLM's connection under a running lockspace.

@@ -39,7 +39,8 @@ wire::Fencers State::fencers() const {
         if (found == groups_.end() || found->second.listeners.empty()) return false;
         return !elsewhere_too || std::ranges::any_of(found->second.members, [this](const Member& m) { return m.node != self_; });
     };
-    return {.dlm = joined("dlm:controld\0"sv, true), .pacemaker = joined("stonith-ng\0"sv, true), .sbd = joined("sbd:cluster\0"sv, false)};
+    return {.dlm = joined("dlm:controld\0"sv, true), .pacemaker = joined("stonith-ng\0"sv, true), .sbd = joined("sbd:cluster\0"sv, false),
+            .serving = joined(wire::Fencers::kServingGroup, false)};
 }
 
 Member* State::find_member(Group& group, NodeId node, std::uint32_t pid) {

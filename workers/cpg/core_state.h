@@ -166,6 +166,7 @@ public:
     }
 
     Holdings holdings(ConnId conn) const;
+    AllHoldings holdings() const { return {local_.size(), collecting_, iteration_entries_}; }
     wire::Fencers fencers() const;
     std::vector<ConnId> lockspaces_losing_a_node() const;
     std::size_t processes() const { return processes_; }

@@ -29,6 +29,16 @@ const pools::Pool* CpgEngine::exhausted(const worker::Asker& asker, ConnId conn,
     return pools::kLongMessages.has_room(use, wire::cpg_client::kMessageMax) ? nullptr : &pools::kLongMessages;
 }
 
+std::vector<worker::PoolUse> CpgEngine::pools_in_use() const {
+    const AllHoldings all = core_.holdings();
+    const auto use = [this](const pools::Pool& pool, std::size_t used, std::size_t (*of)(const Holdings&)) {
+        return worker::PoolUse{pool.name, used, pool.all, [this, of](ConnId conn) { return of(core_.holdings(conn)); }};
+    };
+    return {use(pools::kMemberships, all.memberships, [](const Holdings& one) -> std::size_t { return one.group.empty() ? 0 : 1; }),
+            use(pools::kLongMessages, all.long_messages, [](const Holdings& one) { return one.long_message; }),
+            use(pools::kIterationEntries, all.iteration_entries, [](const Holdings& one) { return one.iteration_entries; })};
+}
+
 Status CpgEngine::restore(ByteView state) {
     if (!core_.restore(state)) return error("the groups' snapshot is damaged");
     return Done{};

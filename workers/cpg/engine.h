@@ -29,6 +29,7 @@ public:
     void on_request(ConnId conn, std::uint16_t type, std::uint64_t request, ByteView payload) override;
     void on_disconnect(ConnId conn) override { core_.on_disconnect(conn, *this); }
     const pools::Pool* exhausted(const worker::Asker& asker, ConnId conn, std::uint16_t type, ByteView payload) const override;
+    std::vector<worker::PoolUse> pools_in_use() const override;
     std::string_view group_of(ConnId conn) const override { return core_.holdings(conn).group; }
     std::vector<ConnId> awaited_readers() const override { return core_.lockspaces_losing_a_node(); }
     wire::Fencers fencers() const override { return core_.fencers(); }

@@ -87,6 +87,13 @@ public:
     status::Sam status() const;   // counts, and the first kShownMax applications
     const Counters& counters() const { return counters_; }
     std::size_t size() const { return apps_.size(); }
+    std::size_t data_bytes() const { return data_total_; }
+    // Of each connection: the applications that it supervises, or the bytes that they have stored.
+    std::map<ConnId, std::size_t> holdings(bool of_data) const {
+        std::map<ConnId, std::size_t> held;
+        for (const auto& [id, app] : apps_) held[app.parent] += of_data ? app.data.size() : 1;
+        return held;
+    }
 
 private:
     using Key = std::array<std::uint8_t, wire::kKeySize>;

@@ -110,6 +110,12 @@ void SamEngine::on_outside(ByteView news) {
 
 Verdict SamEngine::verdict() const { return std::max(monitors_.verdict(), core_.any_failed_for_good() ? Verdict::starve : Verdict::feed); }
 
+std::vector<worker::PoolUse> SamEngine::pools_in_use() const {
+    const auto held = [this](bool of_data) { return [all = core_.holdings(of_data)](ConnId conn) { return all.contains(conn) ? all.at(conn) : 0; }; };
+    return {{pools::kApplications.name, core_.size(), kAppsMax, held(false)},
+            {"the stored data of applications", core_.data_bytes(), kDataTotalMax, held(true)}};
+}
+
 std::string SamEngine::status_json() {
     status::Sam page = core_.status();
     page.watchdog = name_of(verdict());

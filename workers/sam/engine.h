@@ -38,6 +38,7 @@ public:
     void on_time(Instant now) override { core_.on_time(now, *this); }
     bool synchronised() const override { return true; }   // nothing here waits for the ring
     std::string status_json() override;
+    std::vector<worker::PoolUse> pools_in_use() const override;
     void values(metrics::ValueWriter& out) const override;
 
     void on_told(control::Message& message) override;

@@ -29,6 +29,7 @@ public:
     enum class Reload : std::uint32_t { start = 0, end = 1, failed = 2 };
     void on_reload(Reload state);   // told to those who track the root
     std::size_t connections() const { return connections_.size(); }
+    std::size_t tracks() const { return track_count_; }
     std::size_t tracks(ConnId conn) const { return connections_.contains(conn) ? connections_.at(conn).tracks : 0; }
 
     void on_key(const KeyChange& change) override;

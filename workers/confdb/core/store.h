@@ -132,6 +132,7 @@ public:
     Stored add(ObjectId object, std::string_view key, std::int64_t delta);
 
     std::uint64_t version() const { return version_; }    // counts changes
+    const Limits& limits() const { return limits_; }
     std::size_t bytes() const { return bytes_; }
     std::size_t objects() const { return by_id_.size(); }
     std::size_t keys() const { return key_count_; }

@@ -230,7 +230,8 @@ std::string Core::status_json(Instant now) const {
                   .ev_tracking = last.tracked,
                   .lowest_node_id = last.lowest,
                   .highest_node_id = last.highest,
-                  .wait_for_all_status = votes_.waiting_for_all() ? 1U : 0U};
+                  .wait_for_all_status = votes_.waiting_for_all() ? 1U : 0U,
+                  .tie_breaker = votes_.threshold().tie_breaker};
     page.features = {.two_node = s.two_node,
                      .wait_for_all = s.wait_for_all,
                      .last_man_standing = s.last_man_standing,
@@ -248,7 +249,7 @@ std::string Core::status_json(Instant now) const {
     std::sort(sorted.begin(), sorted.end(), [](const Voter& a, const Voter& b) { return a.id < b.id; });
     page.nodes.emplace();
     for (const Voter& v : std::span(sorted).first(std::min(sorted.size(), kNodesShown)))
-        page.nodes->push_back({v.id, state_name(v.state), v.votes, v.expected_votes});
+        page.nodes->push_back({v.id, state_name(v.state), v.votes, v.expected_votes, (v.flags & wire_vq::kQdeviceCastVote) != 0});
     return status::to_json(page);
 }
 

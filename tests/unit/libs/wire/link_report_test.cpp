@@ -52,6 +52,23 @@ TEST(LinkReport, ArrivesAsItWasSent) {
     EXPECT_EQ(links.reports[0].content, sent.content);
 }
 
+TEST(LinkReport, LinksThatAreDownTakeRoomOnlyThenAndAreBounded) {
+    const auto frame = [](std::size_t down) {
+        Heartbeat beat = probe();
+        beat.links = {.reports = {}, .misses_witness = true, .down = std::vector(down, LinkReports::Down{7, 1})};
+        Bytes bytes;
+        encode_heartbeat(beat, bytes);
+        return bytes;
+    };
+    const auto beat = decode_heartbeat(frame(LinkReports::kDownMax));
+    ASSERT_TRUE(beat);
+    const LinkReports links = beat->links.value_or(LinkReports{});
+    ASSERT_EQ(links.down.size(), LinkReports::kDownMax);
+    EXPECT_EQ(std::tuple(links.misses_witness, links.down[0].node, links.down[0].link), std::tuple(true, 7U, 1));
+    EXPECT_EQ(frame(1).size() - frame(0).size(), 6U);
+    EXPECT_FALSE(decode_heartbeat(frame(LinkReports::kDownMax + 1)));
+}
+
 TEST(LinkReport, OfALargeClusterIsAsShortAsOfASmallOne) {
     std::vector<NodeId> all(kNodesMax);
     std::ranges::iota(all, 10);
