@@ -197,6 +197,7 @@ body() { :; }
 %ghost %attr(755,root,root) %{_libexecdir}/motet/motet-namesake
 %ghost %attr(755,root,root) %{_libexecdir}/motet/motet-quorum
 %ghost %attr(755,root,root) %{_libexecdir}/motet/motet-sam
+%{_prefix}/lib/ocf/resource.d/motet
 %{_prefix}/lib/systemd/system/*
 %{_prefix}/lib/sysusers.d/motet.conf
 %{_prefix}/lib/tmpfiles.d/motet.conf

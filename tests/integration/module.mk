@@ -131,6 +131,8 @@ cluster_scripts = \
 	tests/integration/transports/names_ahead.py \
 	tests/integration/transports/both_transports.py \
 	tests/integration/transports/relay.py \
+	tests/integration/pacemaker/cluster_check.py \
+	tests/integration/monitoring/full_pools.py \
 	tests/integration/transports/second_link.py \
 	tests/integration/transports/shrinking_path.py \
 	tests/integration/transports/small_path.py \
@@ -188,6 +190,7 @@ EXTRA_DIST += \
 	tests/integration/harness/rdma.py \
 	tests/integration/harness/rsm.py \
 	tests/integration/harness/sam.py \
+	tests/integration/harness/fenced.py \
 	tests/integration/harness/sbd.py \
 	tests/integration/harness/schema.py \
 	tests/integration/harness/site.py \

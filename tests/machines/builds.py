@@ -32,7 +32,7 @@ def suites_of(steps: list[str]) -> tuple[str, ...]:
     """The releases of Debian whose packages these steps of check.py install."""
     if {"releases", "units"} & set(steps):
         return "bookworm", "trixie", "sid"
-    if set(steps) <= {"tutorial", "tasks", "upgrade", "pair", "database", "fencing", "tools", "moves"}:
+    if set(steps) <= {"tutorial", "tasks", "upgrade", "pair", "database", "fencing", "tools", "moves", "night"}:
         return ("bookworm",)
     return ("trixie",) if set(steps) <= {"package", "pcs", "crmsh", "fips"} else ("bookworm", "trixie")
 

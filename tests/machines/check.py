@@ -17,6 +17,7 @@ Machines are containers with systemd of their own (tests/machines/machines). Ste
   pair      a pair gets a witness, another one, and none
   day_two   motetctl makes, changes and restarts a cluster over ssh, while Pacemaker's resource runs; Debian 12 and 13
   database  the same and an upgrade, under PostgreSQL with PAF and a client that writes
+  night     three nodes are patched and rebooted under load, with interruptions; single nodes stop and start without ssh
   fencing   the engine dies under Pacemaker and sbd, in each way, with and without SBD_DELAY_START: the resource never runs twice
   moves     from Corosync and from the last release: every rule of logrotate stays in force, and an unused key costs no node
   tools     packages are exchanged under running programs; Ansible and Puppet manage a pair; the way back from there
@@ -43,6 +44,7 @@ import example_cluster
 import fencing
 import fips
 import moves
+import night
 import package
 import tasks
 import tutorial
@@ -73,14 +75,14 @@ FRESH_BOOKWORM = """
     postgresql -resource-agents-paf +resource-agents-paf -sbd +sbd
 """.split()
 # The longest come first, so that the last ones end together.
-USUAL_STEPS = "tasks,fencing,upgrade,day_two,pcs,database,package,moves,tools,pair,migrate,cluster,back,crmsh,fips,tutorial"
+USUAL_STEPS = "tasks,fencing,upgrade,day_two,pcs,database,package,night,moves,tools,pair,migrate,cluster,back,crmsh,fips,tutorial"
 FROM_THE_LAST_RELEASE = {"tasks", "upgrade", "database", "moves"}
 MIGRATION = ("migrate", "cluster", "back")  # each goes on with the machines of the one before
 AT_ONCE = 3
 # The systems besides those in which the packages are built: their release of Debian, their packages, and the steps that boot them.
 SYSTEMS = {
     "manual": ("bookworm", example_cluster.PACKAGES, {"tasks", "upgrade"}),
-    "fresh-bookworm": ("bookworm", FRESH_BOOKWORM, {"day_two", "pair", "database"}),
+    "fresh-bookworm": ("bookworm", FRESH_BOOKWORM, {"day_two", "pair", "database", "night"}),
     "fresh": ("trixie", FRESH, {"package", "pcs", "crmsh", "fips", "day_two"}),
     "tools": ("bookworm", automation.PACKAGES, {"tools"}),
     "empty": ("bookworm", tutorial.EMPTY, {"tutorial"}),
@@ -341,6 +343,8 @@ def play(checks: Checks, step: str, options: argparse.Namespace) -> None:
             day_two.check(checks, STORE / "fresh", packages["trixie"])
         case "pair":
             witness.check(checks, STORE / "fresh-bookworm", packages["bookworm"])
+        case "night":
+            night.check(checks, STORE / "fresh-bookworm", packages["bookworm"])
         case "database":
             database.check(checks, STORE / "fresh-bookworm", packages["bookworm"], last)
         case "fencing":

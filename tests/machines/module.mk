@@ -5,7 +5,7 @@ EXTRA_DIST += tests/machines/machines tests/machines/build tests/machines/check.
 	tests/machines/package.py tests/machines/cluster_tools.py tests/machines/database.py tests/machines/day_two.py tests/machines/fencing.py \
 	tests/machines/witness.py tests/machines/architectures tests/machines/emulated tests/machines/tutorial.py tests/machines/automation.py \
 	tests/machines/example_cluster.py tests/machines/tasks.py tests/machines/builds.py tests/machines/fips.py \
-	tests/machines/load.py tests/machines/moves.py tests/machines/upgrade.py
+	tests/machines/load.py tests/machines/moves.py tests/machines/night.py tests/machines/upgrade.py
 .PHONY: check-machines
 check-machines: dist
 	@$(prepare_goal)

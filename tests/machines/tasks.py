@@ -23,8 +23,8 @@ PATTERNS = ("tasks/*.md", "guide/upgrading.md", "troubleshooting/README.md")
 PAGES = [page for pattern in PATTERNS for page in sorted(DOCS.glob(pattern))]
 FILE = "/etc/motet/motet.yaml"
 LOOKS = re.compile(
-    r"motetctl (health|status|cluster status|quorum|links|why|members)|crm_mon|crm_resource .*--locate|stonith_admin --(list|history)|"
-    r"corosync-quorumtool -s|systemctl status|cat |tail |grep |for .* grep "
+    r"motetctl (health|status|cluster (status|check)|quorum|links|why|members)|crm_mon|crm_resource .*--locate|"
+    r"stonith_admin --(list|history)|corosync-quorumtool -s|systemctl status|cat |tail |grep |for .* grep "
 )
 FAILS = re.compile(r"Nothing was changed|The change is not finished|Not ready for Corosync")
 CLOSED = """nft add table inet filter
@@ -84,13 +84,21 @@ def move_to_knet(_: ExampleCluster) -> None:
             raise RuntimeError(f"{step.command}: {said}")
 
 
+def pair_with_witness(cluster: ExampleCluster) -> None:
+    cluster.start(NODES[:2], fencing=False)
+    cluster.add_empty_machine("gamma")
+    for step in tasks()["Fence a pair"][:2]:
+        run(step.node, step.command)
+
+
 START: dict[str, Callable[[ExampleCluster], None]] = {
     "Fence a pair": lambda cluster: cluster.start(NODES[:2], fencing=False),
+    "Keep the service where it is in a split": pair_with_witness,
     "Move from knet to udps": lambda cluster: cluster.start(options="--transport knet"),
 }
 # For each heading: a part of a command, and what happens before the first command that has it.
 BEFORE: dict[str, dict[str, Callable[[ExampleCluster], object]]] = {
-    "Service or reboot a node": {"systemctl start": lambda cluster: (cluster.power_off("gamma"), tool("up", "gamma"))},
+    "Service or reboot a node": {"node start": lambda cluster: (cluster.power_off("gamma"), tool("up", "gamma"))},
     "Add a node": {
         "apt": lambda cluster: cluster.add_empty_machine("delta"),
         "stonith_admin": lambda cluster: cluster.add_fence_devices("delta"),

@@ -4,11 +4,14 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <set>
 
 #include "libs/base/format.h"
 #include "libs/health/health.h"
 #include "tools/motetctl/change/commands.h"
 #include "tools/motetctl/change/create.h"
+#include "tools/motetctl/change/follow.h"
+#include "tools/motetctl/check/command.h"
 #include "tools/motetctl/confdb/confdb.h"
 #include "tools/motetctl/config/config.h"
 #include "tools/motetctl/fields.h"
@@ -159,6 +162,12 @@ std::vector<Command> changing_commands() {
         {"allow-fencing", "", "allow a change that gets a node fenced or reset, or adds a node that nothing can fence"},
         {"carry-key", "", "allow a new key that ssh cannot deliver to the witness, so that you have to carry it there"},
         {"force", "", "allow all six"}};
+    const auto only = [&risks](const std::set<std::string_view>& names) {
+        Options some = risks;
+        std::erase_if(some, [&](const Option& one) { return !names.contains(one.name); });
+        return some;
+    };
+    const std::string own = "Without NAME-or-ID it is this node, and no ssh is needed.";
     const std::string node = "NODE is NAME, NAME=ADDRESS, or NAME=ADDRESS,ADDRESS... with an address for each link. ";
     const std::string ssh =
         "Other nodes are reached by ssh, as root or with sudo. If a command was interrupted, run it again.";
@@ -194,6 +203,12 @@ std::vector<Command> changing_commands() {
         {"node replace", run_verb<Verb::replace>, "NAME-or-ID [NODE]", "put a new machine in the place of a node",
          "gamma delta=192.0.2.4",
          node + "Without it, the new machine gets the name and the addresses of the old one. " + ssh, risks, Offer::node},
+        {"node stop", run_verb<Verb::stop_node>, "[NAME-or-ID]",
+         "move the resources off a node, and stop it if the others keep quorum", "--dry-run",
+         own + " Of several such commands, one goes on at a time.",
+         only({"dry-run", "lose-quorum", "drop-resources", "allow-fencing"}), Offer::node},
+        {"node start", run_verb<Verb::start_node>, "[NAME-or-ID]", "start Motet on a node, and with quorum its Pacemaker",
+         "gamma", own, only({"dry-run", "allow-fencing"}), Offer::node},
         {"node reset", run_verb<Verb::reset>, "", "take this machine out of service, so that it can join a cluster",
          "--dry-run", "The other nodes are not told.", risks},
         {"witness", nullptr, "", "give the cluster a witness, or take it away"},
@@ -204,20 +219,44 @@ std::vector<Command> changing_commands() {
              risks},
         {"witness remove", run_verb<Verb::witness>, "", "take the witness away", "--dry-run",
          "A pair gets two_node. " + ssh, risks},
+        {"witness follow",
+         run_witness_follow,
+         "[RESOURCE]",
+         "let the witness prefer the half in which a resource runs",
+         "database",
+         "Of a promotable clone it follows the primary. This adds the resource motet-serving to Pacemaker, and needs no "
+         "ssh.",
+         {{"off", "", "follow no resource"}}},
+        {"witness serve", run_witness_serve, "FILE"},
         {"witness key", print_witness_key, "", "print the secret line that motet-witness --add takes",
          "| ssh 192.0.2.9 motet-witness --add -", "The line is for the witness in this node's file."},
         {"key", nullptr, "", "give all nodes a new key"},
         {"key rotate", run_verb<Verb::rotate>, "", "put a new key into force on every node, and delete the earlier keys",
          "--dry-run", "No node leaves the ring. " + ssh, risks},
-        {"cluster", nullptr, "", "show, start or stop all nodes at once, with their Pacemaker"},
+        {"cluster", nullptr, "", "show, check, start or stop all nodes, with their Pacemaker"},
         {"cluster status", run_cluster_status, "", "show all nodes, the resources and the last fencing", "--json",
          "Other nodes are reached by ssh."},
+        {.name = "cluster check",
+         .run = run_cluster_check,
+         .about = "tell whether the loss of each node or network will be survived",
+         .example = "--room alpha,beta",
+         .details =
+             "It changes nothing, and needs no ssh. The exit status is 0 if all is survived or your own choice, 1 if "
+             "something needs attention, 2 if this node does not serve now, and 3 if something is unknown.",
+         .options = {{"room", "NODE,NODE...", "these nodes can fail together; repeat it for further rooms"}},
+         .usage_status = static_cast<int>(Gravity::unknown)},
         {"cluster start", run_verb<Verb::start>, "", "start Motet on all nodes, and then Pacemaker", "--dry-run", ssh,
          risks},
         {"cluster stop", run_verb<Verb::stop>, "", "stop Pacemaker on all nodes, and then Motet", "--stop-members", ssh,
          risks},
         {"cluster restart", run_verb<Verb::restart>, "", "restart node by node, each after its resources have moved",
-         "--stop-members", ssh, risks},
+         "--run 'apt-get -y upgrade' --reboot",
+         "With --run or --reboot, a command that fails or a node that does not return ends it, and a repetition skips the "
+         "finished nodes. " +
+             ssh,
+         Options{{"run", "COMMAND", "run this on each node when it is empty, as root by /bin/sh"},
+                 {"reboot", "", "reboot each machine"}} +
+             risks},
         {"config", nullptr, "", "explain keys, check and convert files"},
         {"config explain",
          run_config,

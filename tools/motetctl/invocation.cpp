@@ -56,7 +56,7 @@ Arguments parse(std::vector<std::string> words, const std::vector<Option>& optio
         } else if (dashed_operands && !word.starts_with("--") && (found == known.end() || word.size() > 2)) {
             if (optind > at) out.operands.push_back(word);  // getopt_long returns once for each letter of the word.
         } else if (found != known.end()) {
-            out.options[found->name] = optarg != nullptr ? optarg : "";
+            out.each.emplace(found->name, out.options[found->name] = optarg != nullptr ? optarg : "");
         } else if (const Option* const other = switch_that_claims(word, options)) {
             out.options[other->name] = "";
         } else {

@@ -23,12 +23,19 @@ struct Option {
 
 struct Arguments {
     std::map<std::string, std::string> options;
+    std::multimap<std::string, std::string> each;  // the same, with every value of one that is repeated
     std::vector<std::string> operands;
     std::vector<std::string> refused;  // the options that are unknown or lack their value
 
     bool has(const std::string& name) const { return options.contains(name); }
     std::string value(const std::string& name, const std::string& otherwise = "") const {
         return has(name) ? options.at(name) : otherwise;
+    }
+    std::vector<std::string> values(const std::string& name) const {
+        std::vector<std::string> all;
+        for (const auto& [option, value] : each)
+            if (option == name) all.push_back(value);
+        return all;
     }
 };
 

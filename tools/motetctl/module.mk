@@ -36,6 +36,9 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/change/silent_files.cpp tools/motetctl/change/silent_files.h \
 	tools/motetctl/unit_options.cpp tools/motetctl/unit_options.h tools/motetctl/migrate/site_files.cpp tools/motetctl/migrate/site_files.h \
 	tools/motetctl/migrate/steps.cpp tools/motetctl/migrate/steps.h
+tools_libmotetctl_la_SOURCES += tools/motetctl/change/nodes.cpp tools/motetctl/change/nodes.h \
+	tools/motetctl/check/failures.cpp tools/motetctl/check/look.h tools/motetctl/check/rows.h tools/motetctl/check/services.cpp \
+	tools/motetctl/check/site.cpp tools/motetctl/check/site.h tools/motetctl/check/table.cpp tools/motetctl/check/table.h
 tools_libmotetctl_la_SOURCES += tools/motetctl/view/explain.cpp tools/motetctl/view/explain.h
 nodist_tools_libmotetctl_la_SOURCES = build-aux/health_page.cpp
 CLEANFILES += build-aux/health_page.cpp
@@ -59,6 +62,12 @@ motetctl_SOURCES += tools/motetctl/lock/command.cpp tools/motetctl/lock/command.
 	tools/motetctl/lock/links.cpp tools/motetctl/lock/links.h \
 	tools/motetctl/lock/list.cpp tools/motetctl/lock/list.h \
 	tools/motetctl/lock/names.h tools/motetctl/lock/queue.h
+motetctl_SOURCES += tools/motetctl/check/command.cpp tools/motetctl/check/command.h tools/motetctl/check/pacemaker.cpp \
+	tools/motetctl/change/follow.cpp tools/motetctl/change/follow.h tools/motetctl/lock/groups.cpp tools/motetctl/lock/groups.h \
+	tools/motetctl/remote/simulation.cpp tools/motetctl/remote/simulation.h
+# Pacemaker looks only below /usr.
+ocfdir = $(prefix)/lib/ocf/resource.d/motet
+dist_ocf_SCRIPTS = etc/ocf/serving
 motetctl_SOURCES += tools/motetctl/rsm/command.cpp tools/motetctl/rsm/command.h tools/motetctl/rsm/found.cpp tools/motetctl/rsm/found.h
 motetctl_LDADD = libs/rsm/libcore.la $(witness_objects) -lcrypto tools/libmotetctl.la tools/libtools.la libs/metrics/libmetrics.la libs/config/libconfig.la libs/base/libbase.la libs/base/libversion.la
 motetctl_SOURCES += tools/motetctl/confdb/confdb.cpp tools/motetctl/confdb/confdb.h tools/motetctl/confdb/confdb_tree.cpp tools/motetctl/confdb/confdb_tree.h tools/patience.cpp tools/patience.h

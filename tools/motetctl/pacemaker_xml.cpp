@@ -3,13 +3,18 @@
 #include <libxml/parser.h>
 #include <libxml/tree.h>
 
+#include <strings.h>
+
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <cstdlib>
 #include <limits>
 #include <memory>
+#include <ranges>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 
 namespace motet::ctl::pacemaker {
 namespace {
@@ -77,6 +82,32 @@ Result<Document> parse_xml(std::string_view xml, std::string_view root) {
 
 Element root_of(const Result<Document>& document) { return xmlDocGetRootElement(document->get()); }
 
+// The functions above only read, but each document is ours.
+xmlNode* writable(Element element) { return const_cast<xmlNode*>(element); }
+
+void set_property(Element element, const char* name, const std::string& value) {
+    xmlSetProp(writable(element), reinterpret_cast<const xmlChar*>(name), reinterpret_cast<const xmlChar*>(value.c_str()));
+}
+
+// The last one first, as an element may be within an earlier one.
+void erase(const Elements& elements) {
+    for (const Element one : std::views::reverse(elements)) xmlUnlinkNode(writable(one)), xmlFreeNode(writable(one));
+}
+
+std::string text_of(const Result<Document>& document) {
+    xmlChar* text = nullptr;
+    int size = 0;
+    xmlDocDumpMemory(document->get(), &text, &size);
+    return take_text(text);
+}
+
+bool is_monitored(Element resource) {
+    return std::ranges::any_of(children(first_child(resource, "operations"), "op"), [](Element op) {
+        return property(op, "name") == "monitor" && property(op, "enabled") != "false" &&
+               property(op, "interval").find_first_of("123456789") != std::string::npos;
+    });
+}
+
 // Reads the sets of name-value pairs of one configuration, in which a set or a pair may refer to another by id-ref.
 class PairReader {
 public:
@@ -135,12 +166,29 @@ std::vector<Cib::Primitive> primitives_in(Element resources, PairReader& pairs) 
         const Element agent = found == templates.end() ? one : found->second;
         Cib::Primitive primitive{
             property(one, "id"), property(agent, "class"), property(agent, "provider"), property(agent, "type"), {}};
+        primitive.monitored = is_monitored(one) || is_monitored(agent);
         pairs.add(primitive.attributes, one);
         Pairs inherited;
         if (agent != one) pairs.add(inherited, agent);
         std::erase_if(inherited, [&](const auto& pair) { return primitive.attributes.contains(pair.first); });
         primitive.attributes.merge(inherited);
         out.push_back(std::move(primitive));
+    }
+    return out;
+}
+
+std::map<std::string, Cib::Copied> copied_in(Element resources, PairReader& pairs) {
+    std::map<std::string, Cib::Copied> out;
+    for (const Element top : children(resources)) {
+        if (!is_named(top, "clone") && !is_named(top, "master") && !is_named(top, "bundle")) continue;
+        Pairs meta;
+        pairs.add(meta, top);
+        const auto promotes = [](Element one) { return std::atoi(property(one, "promoted-max").c_str()) > 0; };
+        const Cib::Copied copied{property(top, "id"), is_named(top, "master") || is_true(meta, "promotable") ||
+                                                          std::ranges::any_of(children(top), promotes)};
+        out[copied.id] = copied;
+        for (const Element one : descendants(top))
+            if (is_named(one, "primitive") || is_named(one, "group")) out[property(one, "id")] = copied;
     }
     return out;
 }
@@ -166,6 +214,45 @@ ClusterStatus::Resource resource_in(Element element) {
 
 }  // namespace
 
+bool is_true(const Pairs& pairs, const std::string& name) {
+    const auto found = pairs.lower_bound(name);
+    const auto is_value = [&](const char* word) { return strcasecmp(found->second.c_str(), word) == 0; };
+    return pairs.contains(name) && std::ranges::any_of(std::array{"true", "on", "yes", "y", "1"}, is_value);
+}
+
+Result<std::string> without_failures(std::string_view xml) {
+    const Result<Document> document = parse_xml(xml, "cib");
+    if (!document) return document.error();
+    const auto is_failure = [](Element op) { return property(op, "id").ends_with("_last_failure_0"); };
+    Elements failures = descendants(first_child(root_of(document), "status"));
+    std::erase_if(failures, [&](Element one) {
+        if (is_named(one, "lrm_resource")) return std::ranges::none_of(children(one), is_failure);
+        return !is_named(one, "nvpair") || !property(one, "name").starts_with("fail-count-");
+    });
+    erase(failures);
+    return text_of(document);
+}
+
+// crm_simulate's own --node-down is an orderly stop, and its --node-fail leaves the node in the ring.
+Result<std::string> without_nodes(std::string_view xml, const std::vector<std::string>& names, bool quorate) {
+    const Result<Document> document = parse_xml(xml, "cib");
+    if (!document) return document.error();
+    const Element root = root_of(document);
+    set_property(root, "have-quorum", quorate ? "1" : "0");
+    for (const Element node : children(first_child(root, "status"), "node_state")) {
+        if (!std::ranges::contains(names, property(node, "uname"))) {
+            // The scheduler fences no coordinator, so one that is left has to be it.
+            if (property(node, "join") == "member") set_property(root, "dc-uuid", property(node, "id"));
+            continue;
+        }
+        set_property(node, "in_ccm", "false");
+        set_property(node, "crmd", "offline");
+        set_property(node, "join", "down");
+        erase(children(node, "transient_attributes"));
+    }
+    return text_of(document);
+}
+
 Result<Cib> read_cib(std::string_view xml) {
     const Result<Document> document = parse_xml(xml, "cib");
     if (!document) return document.error();
@@ -183,6 +270,11 @@ Result<Cib> read_cib(std::string_view xml) {
     }
     out.primitives = primitives_in(resources, pairs);
     for (const Element one : children(resources, "bundle")) out.bundles.push_back(property(one, "id"));
+    for (const Element one : descendants(resources, "group")) out.groups.push_back(property(one, "id"));
+    out.copied = copied_in(resources, pairs);
+    for (const Element one : children(first_child(configuration, "fencing-topology"), "fencing-level"))
+        out.levels.push_back({property(one, "target"), property(one, "target-pattern"), property(one, "target-attribute"),
+                              property(one, "target-value"), words_of(property(one, "devices"), ',')});
     if (pairs.overflowed()) return Error{"its references and templates stand for too many attributes"};
     return out;
 }

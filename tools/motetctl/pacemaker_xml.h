@@ -13,6 +13,9 @@ namespace motet::ctl::pacemaker {
 // Names and values. Of equal names, the value that Pacemaker prefers comes first.
 using Pairs = std::multimap<std::string, std::string>;
 
+// By the value that Pacemaker prefers, and in any of its spellings.
+bool is_true(const Pairs& pairs, const std::string& name);
+
 struct Cib {
     struct Node {
         std::string id, name;
@@ -21,7 +24,18 @@ struct Cib {
     // It includes what its template defines.
     struct Primitive {
         std::string id, standard, provider, type;
-        Pairs attributes;  // parameters and meta attributes
+        Pairs attributes;        // parameters and meta attributes
+        bool monitored = false;  // again and again
+    };
+    // The clone or bundle around a resource.
+    struct Copied {
+        std::string id;
+        bool promotable = false;
+    };
+    // One way to fence the nodes that it names, by one of the first three fields. It needs all its devices.
+    struct Level {
+        std::string target, pattern, attribute, value;
+        std::vector<std::string> devices;
     };
 
     // False if a section is missing, as ACLs may hide one. What is not listed may then still exist.
@@ -30,7 +44,9 @@ struct Cib {
     Pairs options;  // without those under a rule, which may not hold when it matters
     std::vector<Node> nodes;
     std::vector<Primitive> primitives;
-    std::vector<std::string> bundles;
+    std::vector<std::string> bundles, groups;
+    std::map<std::string, Copied> copied;  // by their own ids, and by all within them
+    std::vector<Level> levels;
 };
 
 struct ClusterStatus {
@@ -66,6 +82,10 @@ struct FenceEvent {
 };
 
 Result<Cib> read_cib(std::string_view xml);
+// That CIB as it would be after a cleanup of all failures.
+Result<std::string> without_failures(std::string_view xml);
+// That CIB as the coordinator has it when these nodes have fallen silent.
+Result<std::string> without_nodes(std::string_view xml, const std::vector<std::string>& names, bool quorate);
 // From crm_mon or crm_simulate. Of a simulation, it is the status before the transition.
 Result<ClusterStatus> read_status(std::string_view xml);
 Result<OperationHistory> read_operations(std::string_view xml);

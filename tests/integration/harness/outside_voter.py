@@ -26,6 +26,8 @@ class OutsideVoter:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.directory = cluster, Path(cluster.file("motet-witness"))
         self.command = [binary("motet-witness"), "--directory", str(self.directory)]
+        # A bridge takes the lowest address of its ports, and would change it when that node goes.
+        cluster.network.on_bridge("ip", "link", "set", "br0", "address", "02:00:00:00:00:c8")
         cluster.network.on_bridge("ip", "addr", "add", f"{ADDRESS}/24", "dev", "br0")
         subprocess.run([*self.command, "--add", "-"], input=cluster.node(1).ctl("witness", "key").stdout, text=True, check=True, timeout=30)
         self.start()

@@ -116,10 +116,10 @@ class SbdNode(Pacemaker):
                 sbd_seen = now()
             # Pacemaker asks for a reset by killing sbd, after which nobody feeds the watchdog.
             if WANTS_RESET.search(line) or now() - sbd_seen > WATCHDOG_SECONDS:
-                self._reset()
+                self.reset()
                 return
 
-    def _reset(self) -> None:
+    def reset(self) -> None:
         """The network card goes with the processes: a machine in reset does not even send ICMP errors."""
         self.reset_at = now()
         with contextlib.suppress(ProcessLookupError):

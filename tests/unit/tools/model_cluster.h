@@ -33,6 +33,9 @@ struct Host {
     bool fenceable = true;
     std::function<void(Seen&)> shows = {};  // what the model has no rules for
     std::string arbiter = {};               // that its quorum device asks
+    int boots = 0, commands = 0;
+    bool command_fails = false;
+    std::string finished = {};
     bool takes_resources() const { return pacemaker && !standby; }
     void start_device() {
         if (arbiter.empty()) arbiter = loaded.get("quorum.device.net.host");
@@ -96,6 +99,12 @@ struct World {
             {"replace", Verb::replace}, {"reset", Verb::reset},    {"rotate", Verb::rotate}, {"start", Verb::start},
             {"stop", Verb::stop},       {"restart", Verb::restart}};
         request.verb = verbs.at(words[std::min<std::size_t>(1, words.size() - 1)]);
+        if (words[0] == "node" && request.verb >= Verb::start) {
+            request.verb = request.verb == Verb::start ? Verb::start_node : Verb::stop_node;
+            request.node = words.size() > 2 ? words[2] : "";
+        }
+        request.run = std::ranges::contains(words, "--run=patch") ? "patch" : "";
+        request.reboot = std::ranges::contains(words, "--reboot");
         if (request.verb == Verb::remove || request.verb == Verb::replace) request.leaving = {words[2]};
         if (request.verb == Verb::add || request.verb == Verb::replace)
             request.coming = {{words.back(), {host(words.back()).address}}};
@@ -171,6 +180,8 @@ struct World {
         seen.host_name = host.name;
         seen.addresses = {host.address};
         seen.unfinished = host.mark;
+        seen.finished = host.finished;
+        seen.boot_id = std::to_string(host.boots);
         seen.pacemaker = {true, true, host.pacemaker};
         seen.pacemaker_tools = true;
         seen.engine = {true, host.enabled, host.running};
@@ -205,7 +216,10 @@ struct World {
         if (host.pacemaker) seen.managed = status_on(host);
         if (host.shows) host.shows(seen);
         seen.waiting = needing_restart(host.in_force, host.loaded);
-        for (const Host* member : ring_of(host)) seen.ring.insert(member->id_in(member->loaded));
+        for (const Host* member : ring_of(host)) {
+            seen.ring.insert(member->id_in(member->loaded));
+            if (member->pacemaker) seen.controllers.insert(member->id_in(member->loaded));
+        }
         return seen;
     }
 
@@ -327,6 +341,16 @@ private:
     Reply run(Host&, const act::PredictMove& predict) { return {.names = world_.stranded_without(predict.nodes)}; }
     Reply run(Host&, const act::PredictShutdown& predict) { return {.names = world_.stranded_without(predict.nodes)}; }
     static Reply run(Host& host, const act::Mark& mark) { return host.mark = mark.text, Reply(); }
+    static Reply run(Host& host, const act::Finish& finish) { return host.finished = finish.night, Reply(); }
+    static Reply run(Host& host, const act::RunCommand&) {
+        EXPECT_FALSE(host.pacemaker) << host.name << " is not empty";
+        return ++host.commands, Reply{.error = host.command_fails ? "it has failed" : ""};
+    }
+    // Nothing starts by itself, and the answer is lost.
+    static Reply run(Host& host, const act::Reboot&) {
+        EXPECT_FALSE(host.running) << host.name;
+        return ++host.boots, host.holder = nullptr, Reply{Reply::Failure::ssh, "closed"};
+    }
     static Reply run(Host& host, const act::Write& action) { return write(host, action.contents), Reply(); }
     static Reply run(Host& host, const act::Join& join) {
         host.halt();

@@ -52,6 +52,9 @@ struct CollectEvents {};  // its events, the fencing history and the warnings of
 struct Lock {             // until the connection ends
     std::string holder;
     Words credentials = {};  // for the audit log
+    // First waits for each other node that is about to be stopped so. Two that stop at once would each count on the other's
+    // vote.
+    bool in_turn = false;
 };
 
 // --- Questions, and the command's own records.
@@ -78,6 +81,9 @@ struct Propose {     // writes the files beside those in force
 };
 struct Mark {
     std::string text;  // of an unfinished change; empty: none
+};
+struct Finish {
+    std::string night = {};  // that is done with this node; empty: it is done with all
 };
 struct Reload {  // the ring of this node
     bool untried = false;
@@ -108,7 +114,7 @@ struct Join {  // stops everything, and puts other configurations and the CIB as
     static Undo undoing(const State& /*before*/) { return {}; }
     void print(Script& script) const;
 };
-struct StopEngine {  // with all that needs it
+struct StopEngine {  // with all that needs it; answers with the other units that have ended so
     bool disables = false;
     void effect(State& state) const;
     static Undo undoing(const State& /*before*/) { return {}; }
@@ -140,6 +146,7 @@ struct StopDevice {
 struct StopPacemaker {
     Words together = {};  // the ids of the nodes on which nothing more is to be started
     bool even_if_it_hangs = false;
+    bool hands_over = false;  // only when its resources run on other nodes
     static void effect(State& state) { state.running.pacemaker = false, state.stopped.pacemaker = true; }
     void print(Script& script) const;
 };
@@ -148,8 +155,14 @@ struct StartPacemaker {
     void effect(State& state) const;
     void print(Script& script) const;
 };
-struct StartDependents {};  // the enabled units that need the engine, and so have stopped with it
-struct Settle {             // waits until Pacemaker is online
+struct StartDependents {  // the enabled units that need the engine, and so have stopped with it
+    Words also = {};      // that are not enabled
+};
+struct RunCommand {
+    std::string text = {};
+};
+struct Reboot {};
+struct Settle {  // waits until Pacemaker is online
     bool idle = false;
     void print(Script& script) const;
 };
@@ -165,10 +178,10 @@ struct Purge {  // deletes earlier keys
     static void print(Script& script);
 };
 
-using Any =
-    std::variant<Look, CollectReport, CollectEvents, Lock, Check, PredictShutdown, PredictMove, FindLinks, TryLinks,
-                 Propose, Mark, Reload, Commit, Undo, Fetch, Write, Join, StopEngine, StartEngine, RestartEngine,
-                 StartDevice, StopDevice, StopPacemaker, StartPacemaker, StartDependents, Settle, Forget, Retire, Purge>;
+using Any = std::variant<Look, CollectReport, CollectEvents, Lock, Check, PredictShutdown, PredictMove, FindLinks, TryLinks,
+                         Propose, Mark, Reload, Commit, Undo, Fetch, Write, Join, StopEngine, StartEngine, RestartEngine,
+                         StartDevice, StopDevice, StopPacemaker, StartPacemaker, StartDependents, Settle, Forget, Retire,
+                         Purge, Finish, RunCommand, Reboot>;
 
 }  // namespace act
 

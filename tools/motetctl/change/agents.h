@@ -16,6 +16,7 @@ struct Reply {
     Words names = {};
     Files files = {};
     Words resources = {};       // of a prediction: the instances and primaries that run now and would go on
+    Words moves = {};           // likewise, for people
     std::string obstacle = {};  // likewise: why Pacemaker would not get through that stop
 };
 
@@ -29,6 +30,8 @@ public:
     virtual ~Agents() = default;
     // All at once, to different hosts. `waiting` is shown if that takes long.
     virtual std::vector<Reply> ask(const std::vector<Call>& calls, const std::string& waiting) = 0;
+    // The next call to that host makes a new connection, which has no lock.
+    virtual void disconnect(const std::string& /*host*/) {}
     virtual Words addresses_of(const std::string& /*witness*/) { return {}; }
     // The identity of the witness that answers to the key of these files; empty: it has none. Nothing: none answers.
     virtual std::optional<std::string> call_witness(const Contents& /*files*/) { return ""; }

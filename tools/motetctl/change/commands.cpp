@@ -95,6 +95,12 @@ int refuse(const Invocation& invocation, const std::string& command, const std::
 
 }  // namespace
 
+int tell_outcome(const Invocation& invocation, const Verdict& verdict, const std::string& done) {
+    Terminal terminal(nullptr, invocation.command, invocation.json);
+    if (!done.empty()) terminal.say(change::Console::List::done, done);
+    return terminal.end(verdict);
+}
+
 int run_change_command(const Invocation& invocation, Verb verb) {
     const std::string& command = invocation.command;
     const Arguments& given = invocation.given;
@@ -121,7 +127,13 @@ int run_change_command(const Invocation& invocation, Verb verb) {
         for (const char* option : {"port", "prefer"})
             if (given.has(option)) request.words.push_back(formatted("--{}={}", option, given.value(option, "")));
     }
-    for (std::size_t i = 0; i < words.size() && verb != Verb::witness && verb != Verb::apply; ++i) {
+    if (request.of_one_node() && !words.empty()) request.node = words[0];
+    if (given.has("run") && given.value("run").empty()) return bad_usage(invocation, "--run needs a command");
+    request.run = given.value("run");
+    request.reboot = given.has("reboot");
+    if (given.has("run")) request.words.push_back("--run=" + request.run);
+    if (request.reboot) request.words.emplace_back("--reboot");
+    for (std::size_t i = 0; i < words.size() && (verb == Verb::add || verb == Verb::remove || verb == Verb::replace); ++i) {
         if (verb == Verb::remove || (verb == Verb::replace && i == 0)) {
             request.leaving.push_back(words[i]);
         } else if (const Result<config::NewNode> node = node_with_address(words[i])) {

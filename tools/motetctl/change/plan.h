@@ -27,7 +27,8 @@ struct Goal {
     Indexes watched = {};
     NodeIds with = {}, without = {};  // in their ring
     bool quorate = false, device_votes = false;
-    bool well = false;  // nothing is critical or waits for a restart
+    bool well = false;           // nothing is critical or waits for a restart
+    bool fences_nobody = false;  // a Pacemaker that started there
 };
 
 struct Step {
@@ -73,6 +74,8 @@ public:
     Step last{""};                    // when the marks have gone
     Indexes nodes;                    // of the cluster afterwards
     Indexes renewed;                  // that leave, or start as a new node
+    Indexes stopping;                 // that stay nodes, and are not to run afterwards
+    Words order;                      // in which the nodes restart, for people
     Words notes, missed;
     std::vector<std::pair<std::string, Advice>> left;  // to a person, so that the command is not finished
     bool offers_restart = false;

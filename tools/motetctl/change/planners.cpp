@@ -3,6 +3,7 @@
 #include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "tools/motetctl/change/device.h"
+#include "tools/motetctl/change/nodes.h"
 #include "tools/motetctl/change/reloads.h"
 #include "tools/motetctl/change/silent_files.h"
 #include "tools/motetctl/change/stack_guards.h"
@@ -139,6 +140,9 @@ void plan_witness_change(const Survey& survey, const Request& request, Plan& pla
     const Course course = course_of_witness(survey, request);
     follow(course, survey, request, plan);
     if (course && !request.witness.empty()) plan.witness = Contents{{}, course->back().settings, course->back().key};
+    const Words& resources = survey.here().resources;
+    if (!request.witness.empty() && !resources.empty() && !std::ranges::contains(resources, kServingResource))
+        plan.notes.emplace_back("So that a split moves no service, run: motetctl witness follow RESOURCE");
 }
 
 void plan_command(const Survey& survey, const Request& request, Plan& plan) {
@@ -154,7 +158,10 @@ void plan_command(const Survey& survey, const Request& request, Plan& plan) {
         case Verb::reset: return plan_reset(survey, plan);
         case Verb::start: return plan_start(survey, plan);
         case Verb::stop: return plan_stop(survey, request, plan);
-        case Verb::restart: return plan_restart(survey, request, plan);
+        case Verb::restart:
+            return request.is_night() ? plan_night(survey, request, plan) : plan_restart(survey, request, plan);
+        case Verb::start_node: return plan_node_start(survey, request, plan);
+        case Verb::stop_node: return plan_node_stop(survey, request, plan);
     }
 }
 

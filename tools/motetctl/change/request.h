@@ -10,7 +10,22 @@
 
 namespace motet::change {
 
-enum class Verb : std::uint8_t { look, create, apply, add, remove, replace, reset, rotate, witness, start, stop, restart };
+enum class Verb : std::uint8_t {
+    look,
+    create,
+    apply,
+    add,
+    remove,
+    replace,
+    reset,
+    rotate,
+    witness,
+    start,
+    stop,
+    restart,
+    start_node,
+    stop_node
+};
 
 // Each is allowed by the option of its name, and all by --force.
 enum class Risk : std::uint8_t { lose_quorum, overwrite, stop_members, drop_resources, allow_fencing, carry_key };
@@ -28,7 +43,13 @@ struct Request {
     std::string random = {};                                   // bytes for a new key
     std::string witness = {}, witness_port = {}, prefer = {};  // without a host, the witness is removed
     bool by_sudo = false;                                      // it was typed by somebody who has not logged in as root
+    std::string node = {};                                     // to stop or start; empty: this one
+    std::string run = {};                                      // by the shell of each node, in a patch night
+    bool reboot = false;
 
+    bool is_night() const { return reboot || !run.empty(); }
+    bool stops() const { return verb == Verb::stop || verb == Verb::stop_node; }
+    bool of_one_node() const { return verb == Verb::start_node || verb == Verb::stop_node; }
     bool allows(Risk risk) const { return allowed.contains(risk); }
     Words with_options() const {
         Words out = words;

@@ -25,7 +25,7 @@ constexpr std::chrono::milliseconds kGoalLimit = 90s, kHealthLimit = 2s, kReload
 constexpr std::chrono::milliseconds kCatchUpLimit = 600s, kCatchUpPause = 3s;  // for a replica that was just restarted
 // An agent may allow a promotion only at its next monitor. A ring without quorum must not wait as long for its old files.
 constexpr std::chrono::milliseconds kRingHarmLimit = 30s, kServiceHarmLimit = 60s, kActionsLimit = 1800s;
-constexpr std::chrono::milliseconds kFirstLookLimit = 20s;
+constexpr std::chrono::milliseconds kFirstLookLimit = 20s, kBootLimit = 30min, kBootPause = 3s;
 constexpr int kReloadTries = 3;                 // an interrupted command may have left one under way
 constexpr std::size_t kMarkedCommandMax = 180;  // bytes; health shows a line of 400
 constexpr int kCritical = 2;
@@ -59,6 +59,10 @@ std::string shortfall(const Seen& seen, const Goal& goal) {
     if (goal.device_votes && !seen.device_votes)
         return has_witness(seen.loaded) ? "the node gets no vote of the witness; does it reach the witness's UDP port?"
                                         : "its quorum device does not vote; see corosync-qdevice-tool -s there";
+    // The first Pacemaker with quorum fences the nodes that it has not seen.
+    if (goal.fences_nobody && seen.controllers.empty() && seen.ring.size() < seen.loaded.nodes().size())
+        return "Pacemaker is not started, as it would fence the nodes that are missing; start those, or give "
+               "--allow-fencing";
     if (goal.well && (seen.health == kCritical || !seen.waiting.empty() || !seen.settled()))
         return "the node is not well" + trouble;
     return "";
@@ -85,6 +89,7 @@ private:
     void predict();
     std::optional<Verdict> get_permission(bool may_ask);
     bool has_work() const;
+    bool tells_order() const { return request_.dry_run || request_.is_night(); }
 
     Result<std::vector<Reply>> ask(const Step& step);
     Status check();
@@ -93,6 +98,7 @@ private:
     Status introduce(const Contents& files);
     Status reload(const Step& step);
     Status await(const Step& step);
+    Status reboot(const Step& step);
     Status judge(const Indexes& staying, const Allowance& allowed);
     Status judge();
     void tell_forgotten(const Words& names, const Words& kept);
@@ -112,7 +118,8 @@ private:
     Survey now_;
     Plan plan_;
     Files fetched_;
-    Words stranded_;                 // by the last prediction
+    std::map<Index, Words> ended_;   // the units that have stopped with an engine
+    Words stranded_, moves_;         // by the last prediction
     std::optional<Words> foreseen_;  // all that the plan strands, if Pacemaker could tell that beforehand
     Words flaws_;                    // that the command has not caused, or was allowed to
     Harm harm_;                      // by the last look
@@ -178,6 +185,7 @@ Status Run::resources_move(const Step& step) {
     const auto replies =
         able.empty() ? Error{"pacemaker-cli-utils is not installed"} : ask(step_for({able[0]}, order, "Asking Pacemaker"));
     stranded_ = replies ? replies->at(0).names : Words();
+    moves_ = replies ? replies->at(0).moves : Words();
     if (!replies) return Error{"Pacemaker does not tell whether the resources can move: " + replies.error().text};
     if (const std::string& obstacle = replies->at(0).obstacle; !obstacle.empty()) {
         stranded_.clear();
@@ -244,6 +252,8 @@ void Run::predict() {
                               joined(step.emptied)));
             const Status good = resources_move(step);
             if (!good) plan_.dangers.push_back({Risk::drop_resources, good.error().text});
+            if (tells_order() && !moves_.empty())
+                console_.say(List::notes, formatted("Without {}: {}.", joined(step.emptied), joined(moves_)));
             told = told && (good || !stranded_.empty());
             all.insert(all.end(), stranded_.begin(), stranded_.end());
         }
@@ -295,6 +305,7 @@ Result<std::vector<Reply>> Run::ask(const Step& step) {
         MOTET_ASSERT(survey_[machine].locked && !survey_[machine].stranger(), "an order for a machine of another cluster");
         calls.push_back({survey_[machine].host.value_or(""), order});
         if (auto* const join = std::get_if<act::Join>(&calls.back().action)) join->fetched = fetched_;
+        if (auto* const start = std::get_if<act::StartDependents>(&calls.back().action)) start->also = ended_[machine];
     }
     std::vector<Reply> replies = calls.empty() ? std::vector<Reply>() : agents_.ask(calls, step.doing);
     Words errors;
@@ -426,6 +437,26 @@ Status Run::await(const Step& step) {
     }
 }
 
+// The connection may end before the answer to the order has come.
+Status Run::reboot(const Step& step) {
+    const Machine& one = survey_[step.orders.at(0).first];
+    const std::string host = one.host.value_or("");
+    Reply reply = agents_.ask({{host, act::Reboot{}}}, step.doing).at(0);
+    if (reply.failure == Reply::Failure::refused) return Error{formatted("{}: {}", one.called(), reply.error)};
+    for (const auto until = agents_.now() + kBootLimit; agents_.now() < until;) {
+        agents_.pause(kBootPause, step.doing);
+        agents_.disconnect(host);
+        reply = agents_.ask({{host, act::Look{}}}, step.doing).at(0);
+        if (!reply.error.empty() || reply.seen.boot_id == one.seen.boot_id || reply.seen.host_name != one.seen.host_name)
+            continue;
+        const std::string holder = formatted("motetctl cluster restart on {}", survey_[kHere].called());
+        reply = agents_.ask({{host, act::Lock{holder}}}, step.doing).at(0);
+        if (reply.error.empty()) return Done{};
+    }
+    return Error{formatted("{} has not come back within 30 minutes: {}", one.called(),
+                           reply.error.empty() ? "it has not booted" : reply.error)};
+}
+
 // It waits while things may still get better.
 Status Run::judge(const Indexes& staying, const Allowance& allowed) {
     for (auto began = agents_.now(), worked = began, whole = began;; agents_.pause(1s, "Waiting, as " + harm_.all()[0])) {
@@ -443,7 +474,7 @@ Status Run::judge(const Indexes& staying, const Allowance& allowed) {
 
 Status Run::judge() {
     const auto stays = [&](const Machine& one) {
-        return request_.verb != Verb::stop && std::ranges::count(plan_.renewed, one.index) == 0;
+        return !among(plan_.stopping, one.index) && !among(plan_.renewed, one.index);
     };
     // One pinned resource needs --drop-resources at every restart, and must not excuse the others.
     const bool member_leaves =
@@ -476,9 +507,11 @@ Status Run::take(const Step& step) {
         plan_.left.emplace_back(good.error().text, Advice{kHere, witness_command(step.introduces->settings)});
     if (Status good = await_takers(step); !good) return good;
     if (Status good = await_end_of_dlm(step); !good) return good;
+    if (!step.orders.empty() && is<act::Reboot>(step.orders[0].second)) return reboot(step);
     const auto replies = ask(step);
     if (!replies) return replies.error();
     for (std::size_t i = 0; i < replies->size(); ++i) {
+        if (is<act::StopEngine>(step.orders[i].second)) ended_[step.orders[i].first] = (*replies)[i].names;
         if (is<act::Fetch>(step.orders[i].second)) fetched_ = (*replies)[i].files;
         if (const auto* const forget = std::get_if<act::Forget>(&step.orders[i].second); forget != nullptr && i == 0)
             tell_forgotten(forget->nodes, (*replies)[i].names);
@@ -544,11 +577,11 @@ Status Run::look_back() {
                                 request_.allows(Risk::drop_resources);
         for (const Flaw& flaw : flaws_of(is.seen, now_.sights(machine), expected)) {
             const bool borne = flaw.kind == Flaw::Kind::pacemaker || (flaw.kind == Flaw::Kind::loop && bears_loop) ||
-                               (flaw.kind == Flaw::Kind::files && request_.verb == Verb::stop) ||
+                               (flaw.kind == Flaw::Kind::files && request_.stops()) ||
                                (flaw.kind == Flaw::Kind::fencing && (was.ours || request_.allows(Risk::allow_fencing)));
             (borne ? flaws_ : errors).push_back(formatted("{}: {}", is.called(), flaw.text));
         }
-        if (request_.verb == Verb::stop && (is.seen.running || is.seen.pacemaker.active))
+        if (among(plan_.stopping, machine) && (is.seen.running || is.seen.pacemaker.active))
             errors.push_back(is.called() + ": something has started Motet or Pacemaker again; see journalctl -u corosync");
     }
     if (!unharmed) errors.push_back(unharmed.error().text);
@@ -631,7 +664,7 @@ void Run::tell_failures() {
 }
 
 void Run::tell_rest() {
-    const bool acted = !request_.dry_run && request_.verb != Verb::stop;
+    const bool acted = !request_.dry_run && !request_.stops();
     const Indexes own = now_.those(plan_.nodes, [](const Machine& one) { return one.locked; });
     const auto is_unwell = [](const Machine& one) { return one.seen.running && one.seen.health != 0; };
     // A link may come up a moment after the ring.
@@ -694,6 +727,7 @@ Verdict Run::go() {
     if (const Status good = check(); !good) return end(Kind::refused, good.error().text);
     try_links();
     reach_witness();
+    for (const std::string& line : tells_order() ? plan_.order : Words()) console_.say(List::notes, line);
     predict();
     if (const std::optional<Verdict> refusal = get_permission(!request_.dry_run)) return *refusal;
     if (const Status good = plan_.witness && !request_.dry_run ? introduce(*plan_.witness) : Done{}; !good)
@@ -706,7 +740,7 @@ Verdict Run::go() {
     const bool was_marked =
         !survey_.those(marked_, [](const Machine& one) { return !one.seen.unfinished.empty(); }).empty();
     if (!request_.dry_run && (has_work() || was_marked)) verdict = execute();
-    if (verdict.kind == Kind::done && request_.verb == Verb::start) tell_failures();
+    if (verdict.kind == Kind::done && (request_.verb == Verb::start || request_.verb == Verb::start_node)) tell_failures();
     if (verdict.error.empty()) tell_rest();
     if (plan_.left.empty() || verdict.kind == Kind::refused || verdict.kind == Kind::undone) return verdict;
     if (plan_.left.size() == 1 && verdict.kind == Kind::done)

@@ -17,6 +17,11 @@ using Files = std::map<std::string, std::string>;  // contents by name
 // agents, so it cannot change.
 inline constexpr const char* kAccessOf = "access to ";
 
+// Before the name of a resource, the name of its promoted instances.
+inline constexpr std::string_view kPrimaryOf = "the primary of ";
+// The resource that runs beside the one which a split should not move.
+inline constexpr const char* kServingResource = "motet-serving";
+
 struct File {
     std::string path;                  // empty: there is none
     std::optional<Settings> settings;  // without those of uidgid.d
@@ -37,6 +42,7 @@ struct Unit {
 struct Fencers {
     bool certain = false;  // a device can
     Words possible = {};   // devices that do not run here, and tell their targets only when they are asked
+    Words failed = {};     // devices that could, but have failed on every node
 };
 
 // Pacemaker's status, as one node has it.
@@ -52,16 +58,22 @@ struct Managed {
     std::set<std::string> failed = {};    // of those names, on any node
     std::set<std::string> stopped = {};   // the resources without an instance
     bool starting = false;                // a node or a Pacemaker has come or gone lately
+    std::set<std::string> given_up = {};  // of the failed: they would run but for that, and Pacemaker tries no more
+    std::set<std::string> devices = {}, failed_devices = {};  // of fencing: those that run, and those that are given up
+    // What an administrator has chosen.
+    bool maintenance = false, fencing_off = false;
+    std::set<std::string> unmanaged = {};
 };
 
 // What a machine says of itself.
 struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each machine, and ordered by subject
     std::string problem = "not asked";  // why it has said nothing, or not all
-    std::string release, host_name;
+    std::string release, host_name, boot_id;
     Words addresses;
     bool proxmox = false;
     File disk, given;
     std::string unfinished;  // the mark of a change that has not finished
+    std::string finished;    // the patch night that is done with this node, and not yet with all
 
     bool running = false, quorate = false, device_votes = false;
     // Of its witness. The identity is empty until one has answered, and for one that cannot store it.
@@ -70,7 +82,7 @@ struct Seen {  // NOLINT(clang-analyzer-optin.performance.Padding): one for each
     bool witness_lacks_key = false;             // the key in force has not worked there yet
     bool witness_sees_copy = false;             // of the cluster
     NodeId id = 0;
-    NodeIds ring;
+    NodeIds ring, controllers;                          // the second: those of its members that run Pacemaker
     std::map<std::pair<NodeId, unsigned>, bool> links;  // whether each is up, by peer and number
     Settings in_force, loaded;                          // the second has what waits for a restart, too
     std::string key_in_force, not_in_force, ignored_config;

@@ -9,14 +9,6 @@
 namespace motet::change {
 namespace {
 
-bool may_run_pacemaker(const Machine& one) {
-    return one.seen.pacemaker.installed && (one.seen.pacemaker.enabled || one.seen.has_cib);
-}
-
-act::StartEngine engine_with_device(const Machine& one, const Settings& file) {
-    return {.with_device = one.seen.qdevice.installed && !file.get("quorum.device.model").empty()};
-}
-
 void append(std::vector<Step>& steps, const std::vector<Step>& more) {
     steps.insert(steps.end(), more.begin(), more.end());
 }
@@ -96,6 +88,46 @@ Stage restart_of(const Survey& survey, const Restarting& node, const std::vector
     return stage;
 }
 
+Indexes machines_in(const std::vector<Restarting>& nodes) {
+    Indexes all;
+    for (const Restarting& node : nodes) all.push_back(node.machine);
+    return all;
+}
+
+NodeIds members_in(const std::vector<Restarting>& nodes) {
+    NodeIds ring;
+    for (const Restarting& node : nodes)
+        if (node.member) ring.insert(node.id);
+    return ring;
+}
+
+bool refuse_blind(const Survey& survey, const Indexes& managed, Plan& plan) {
+    const Indexes blind = survey.those(managed, [](const Machine& one) { return !one.seen.pacemaker_tools; });
+    if (!blind.empty())
+        plan.refusal =
+            "Pacemaker's tools are needed to watch the resources; install pacemaker-cli-utils on " + survey.names(blind);
+    return !blind.empty();
+}
+
+// The nodes that a command can start or stop; none if it is refused.
+Indexes nodes_at_hand(const Survey& survey, bool whole_ring, Plan& plan) {
+    plan.nodes = survey.machines_of(survey.settings());
+    if (refuse_unreached(survey, {}, whole_ring, plan)) return {};
+    Indexes present = survey.those(plan.nodes, &Machine::usable);
+    if (present.empty()) plan.refusal = "no node of the cluster can be reached";
+    return present;
+}
+
+}  // namespace
+
+bool may_run_pacemaker(const Machine& one) {
+    return one.seen.pacemaker.installed && (one.seen.pacemaker.enabled || one.seen.has_cib);
+}
+
+act::StartEngine engine_with_device(const Machine& one, const Settings& file) {
+    return {.with_device = one.seen.qdevice.installed && !file.get("quorum.device.model").empty()};
+}
+
 std::vector<Restarting> nodes_of(const Survey& survey, const Indexes& machines) {
     std::vector<Restarting> out;
     for (const Index index : machines) {
@@ -126,17 +158,6 @@ bool refuse_other_files(const Survey& survey, const Indexes& starting, Plan& pla
     plan.advice.push_back({edited_here ? kHere : survey.reference, {"apply"}});
     return true;
 }
-
-// The nodes that a command can start or stop; none if it is refused.
-Indexes nodes_at_hand(const Survey& survey, bool whole_ring, Plan& plan) {
-    plan.nodes = survey.machines_of(survey.settings());
-    if (refuse_unreached(survey, {}, whole_ring, plan)) return {};
-    Indexes present = survey.those(plan.nodes, &Machine::usable);
-    if (present.empty()) plan.refusal = "no node of the cluster can be reached";
-    return present;
-}
-
-}  // namespace
 
 void plan_start(const Survey& survey, Plan& plan) {
     const Indexes present = nodes_at_hand(survey, false, plan);
@@ -176,6 +197,14 @@ void plan_start(const Survey& survey, Plan& plan) {
     if (const auto device = device_stage(survey, present, survey.settings(), survey.settings(), plan)) plan.append(*device);
 }
 
+void guard_quorum_without(const Seen& node, Plan& plan) {
+    if (NodeIds others = node.ring; node.quorate && others.erase(node.id) != 0 && !others.empty()) {
+        if (const ctl::Rule rule = ctl::rule_of(node.loaded.snapshot()); !ctl::is_quorum(rule, others, node.device_votes))
+            plan.dangers.push_back({Risk::lose_quorum, "the other nodes would lose quorum: " +
+                                                           ctl::count_of(rule, others, node.device_votes)});
+    }
+}
+
 void plan_reset(const Survey& survey, Plan& plan) {
     const Seen& here = survey.here();
     if (here.ring.size() > 1)
@@ -186,11 +215,7 @@ void plan_reset(const Survey& survey, Plan& plan) {
     else
         plan.dangers.push_back(
             {.risk = Risk::stop_members, .why = "this machine is taken out of service", .asked_for = true});
-    if (NodeIds others = here.ring; here.quorate && others.erase(here.id) != 0 && !others.empty()) {
-        if (const ctl::Rule rule = ctl::rule_of(here.loaded.snapshot()); !ctl::is_quorum(rule, others, here.device_votes))
-            plan.dangers.push_back({Risk::lose_quorum, "the other nodes would lose quorum: " +
-                                                           ctl::count_of(rule, others, here.device_votes)});
-    }
+    guard_quorum_without(here, plan);
     Step stop = step_for({kHere}, act::StopEngine{.disables = true}, "Stopping Motet");
     if (here.quorate && here.ring.size() > 1) stop.emptied = pacemaker_names(survey, {kHere});
     plan.append(
@@ -246,24 +271,11 @@ bool go_one_by_one(const std::vector<Restarting>& nodes) {
     });
 }
 
-// Nodes outside the ring come first, as each that returns is one more vote while a member is away. Then come those
-// without Pacemaker, which can take resources afterwards. Primaries come last: they move once, and only when the replicas
-// are back.
 std::vector<Stage> restart_stages(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes,
                                   Plan& plan) {
-    Indexes all;
-    NodeIds ring;
-    for (const Restarting& node : nodes) {
-        all.push_back(node.machine);
-        if (node.member) ring.insert(node.id);
-    }
-    const Indexes managed = survey.those(all, keeps_pacemaker);
-    if (const Indexes blind = survey.those(managed, [](const Machine& one) { return !one.seen.pacemaker_tools; });
-        !blind.empty()) {
-        plan.refusal =
-            "Pacemaker's tools are needed to watch the resources; install pacemaker-cli-utils on " + survey.names(blind);
-        return {};
-    }
+    const Indexes all = machines_in(nodes), managed = survey.those(all, keeps_pacemaker);
+    const NodeIds ring = members_in(nodes);
+    if (refuse_blind(survey, managed, plan)) return {};
     // Without quorum the first node to return could give it, and Pacemaker would fence the rest.
     if (!go_one_by_one(nodes) || !survey.quorate()) {
         if (!survey.quorate() && !ring.empty())
@@ -281,10 +293,26 @@ std::vector<Stage> restart_stages(const Survey& survey, const Request& request, 
         append(stage.steps, start_steps(survey, nodes, true, managed));
         return {stage};
     }
+    const auto stage_of = [&](const Restarting& node, const NodeIds& with) {
+        return restart_of(survey, node, nodes, with);
+    };
+    return one_by_one(survey, request, nodes, stage_of, plan);
+}
+
+// Nodes outside the ring come first, as each that returns is one more vote while a member is away. Then come those
+// without Pacemaker, which can take resources afterwards. Primaries come last: they move once, and only when the replicas
+// are back. A night keeps this machine to the end, since a command that fails there may take the night along.
+std::vector<Stage> one_by_one(const Survey& survey, const Request& request, const std::vector<Restarting>& nodes,
+                              const StageOf& stage_of, Plan& plan) {
+    const Indexes managed = survey.those(machines_in(nodes), keeps_pacemaker);
+    if (refuse_blind(survey, managed, plan)) return {};
+    NodeIds ring = members_in(nodes);
     std::vector<Restarting> order = nodes;
     std::erase_if(order, [](const Restarting& node) { return !node.wanted; });
     std::ranges::stable_sort(order, {}, [&](const Restarting& node) {
-        return std::tuple(node.member, survey[node.machine].seen.pacemaker.active, survey[node.machine].seen.has_primary);
+        const Seen& seen = survey[node.machine].seen;
+        return std::tuple(node.member, seen.pacemaker.active, request.is_night() && node.machine == kHere,
+                          seen.has_primary);
     });
     // A restart that has failed leaves its node without Pacemaker.
     std::optional<Advice> start;
@@ -309,11 +337,14 @@ std::vector<Stage> restart_stages(const Survey& survey, const Request& request, 
         if (const std::string why = about_other_name(restarted); !why.empty())
             plan.dangers.push_back({Risk::drop_resources, why, Advice{kHere, {"cluster", "stop"}}});
         ring.insert(node.id);
-        stages.push_back(restart_of(survey, node, nodes, ring));
+        stages.push_back(stage_of(node, ring));
     }
-    if (request.verb == Verb::restart)
-        plan.dangers.push_back(
-            {.risk = Risk::stop_members, .why = survey.names(all) + " restart one after the other", .asked_for = true});
+    if (!order.empty()) plan.order.push_back(formatted("Order: {}.", survey.names(machines_in(order))));
+    if (request.verb == Verb::restart && !order.empty())
+        plan.dangers.push_back({.risk = Risk::stop_members,
+                                .why = formatted("{} {} one after the other", survey.names(machines_in(order)),
+                                                 request.reboot ? "reboot" : "restart"),
+                                .asked_for = true});
     return stages;
 }
 
@@ -323,6 +354,7 @@ void plan_stop(const Survey& survey, const Request& request, Plan& plan) {
     if (!survey.those(present, [](const Machine& one) { return one.seen.running; }).empty())
         plan.dangers.push_back(
             {.risk = Risk::stop_members, .why = "all nodes and their resources stop", .asked_for = true});
+    plan.stopping = plan.nodes;
     plan.append({.steps = stop_steps(survey, request, present)});
 }
 

@@ -19,7 +19,7 @@ std::optional<std::string> against_silent_files(const Survey& survey, const Requ
     const auto running =
         std::ranges::find_if(survey.machines, [](const Machine& one) { return one.ours && one.seen.running; });
     if (running == survey.machines.end() ||
-        std::ranges::contains(std::array{Verb::look, Verb::reset, Verb::stop}, request.verb))
+        std::ranges::contains(std::array{Verb::look, Verb::reset, Verb::stop, Verb::stop_node}, request.verb))
         return std::nullopt;
     const config::TotemSettings ring = config::derive(running->seen.in_force.snapshot());
     if (ring.transport != config::Transport::knet) return std::nullopt;

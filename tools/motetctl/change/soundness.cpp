@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/config/address.h"
 
 namespace motet::change {
@@ -50,6 +51,7 @@ void add_of_pacemaker(const Seen& node, const Managed& managed, std::vector<Flaw
         if (node.quorate && (!managed.starting || std::ranges::none_of(node.cib_nodes, is_member)))
             out.push_back({Kind::pacemaker, "node-unclean", until_fenced(name)});
     }
+    if (!managed.given_up.empty()) out.push_back({Kind::pacemaker, "service-failed", about_given_up(managed)});
     if (managed.activity == Managed::Activity::looping)
         out.push_back({Kind::loop, "pacemaker-loops",
                        "Pacemaker does not come to rest, and repeats an action; see crm_simulate --live-check --run"});
@@ -57,7 +59,21 @@ void add_of_pacemaker(const Seen& node, const Managed& managed, std::vector<Flaw
         out.push_back({Kind::pacemaker, stall.name, stall.text});
 }
 
+Flaw about_fencing(const Seen& node, const std::string& name) {
+    if (const auto own = node.fencers.find(name); own != node.fencers.end() && !own->second.failed.empty())
+        return {Kind::fencing, "fence-device-failed",
+                formatted("{} cannot be fenced, as {} has failed on every node; mend that, and run crm_resource --cleanup",
+                          name, joined(own->second.failed))};
+    return {Kind::fencing, "no-fence-device",
+            formatted("no device can fence {}, so its resources would not fail over; add it to a fence device", name)};
+}
+
 }  // namespace
+
+std::string about_given_up(const Managed& managed) {
+    return formatted("failed, and running nowhere: {}; see crm_mon -1, fix the cause, and run crm_resource --cleanup",
+                     joined(Words(managed.given_up.begin(), managed.given_up.end())));
+}
 
 Troubles stalls_of(const Seen& node) {
     if (!node.managed) return {};
@@ -113,9 +129,7 @@ std::vector<Flaw> flaws_of(const Seen& node, const Sights& cluster, const State&
     if (!node.running) return out;
     if (const auto name = node.cib_nodes.find(node.id);
         name != node.cib_nodes.end() && node.loaded.nodes().size() > 1 && !can_be_fenced(name->second, cluster))
-        out.push_back({Kind::fencing, "no-fence-device",
-                       formatted("no device can fence {}, so its resources would not fail over; add it to a fence device",
-                                 name->second)});
+        out.push_back(about_fencing(node, name->second));
     if (const std::string text = about_other_name(node); !text.empty())
         out.push_back({Kind::pacemaker, "pacemaker-other-name", text});
     if (node.managed) add_of_pacemaker(node, *node.managed, out);

@@ -23,6 +23,7 @@ Troubles stalls_of(const Seen& node);
 std::string pacemaker_name(const Node& node, const std::string& host_name);
 // Empty unless a running Pacemaker has another name for it.
 std::string about_other_name(const Seen& node);
+std::string about_given_up(const Managed& managed);
 std::string about_unclean(const std::string& name);
 // The program that takes a node out of the CIB of a Pacemaker that does not run.
 Words removal_from_stored_cib(const std::string& name);

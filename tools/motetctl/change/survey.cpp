@@ -233,7 +233,9 @@ void Survey::discover(const Request& request) {
         if (file->settings) lists.push_back(*file->settings);
     for (const Settings& list : lists)
         for (const Node& node : list.nodes())
-            if (request.verb != Verb::reset || node.id == self) add(node, node.id == self);
+            if ((request.verb != Verb::reset && !request.of_one_node()) || node.id == self ||
+                (!request.node.empty() && node.is_called(request.node)))
+                add(node, node.id == self);
     for (const config::NewNode& node : request.coming) add({0, node.name, node.addresses, node.addresses}, false);
     // A removal that was interrupted may have left its machine with the files.
     const bool resumed = request.verb == Verb::apply && !local.unfinished.empty();
@@ -335,7 +337,9 @@ Status Survey::lock(Agents& agents, const Request& request, const Indexes& which
     const std::string holder = formatted("motetctl {} on {}", joined(request.words, " "), machines[kHere].called());
     for (const Index index : order) {
         Machine& one = machines[index];
-        const Reply reply = agents.ask({{one.host.value_or(""), act::Lock{holder}}},
+        const bool stops = request.verb == Verb::stop_node && !request.dry_run &&
+                           (request.node.empty() ? index == kHere : one.node.is_called(request.node));
+        const Reply reply = agents.ask({{one.host.value_or(""), act::Lock{.holder = holder, .in_turn = stops}}},
                                        "Waiting for another change to end on " + one.called())[0];
         if (!reply.error.empty()) return Error{formatted("{}: {}", one.called(), reply.error)};
         one.locked = true;

@@ -144,6 +144,7 @@ private:
         if (const Json* aside = reason_of(node)) {
             const std::string name = text_of(*aside, "reason_name"), words = "stepped aside: " + text_of(*aside, "reason");
             if (name == "stalled" || name == "late-worker") return finding(node, {engine_hung}, words);
+            if (name == "booted") return finding(node, {machine_down, orderly_stop}, words);
             if (name == "rolled-back") return finding(node, {machine_paused}, words);
             return name == "disk" ? std::optional(finding(node, {disk_failed}, words)) : std::nullopt;
         }

@@ -66,9 +66,11 @@ public:
     // It comes behind the views of that ring.
     void on_ring(std::uint64_t sequence) { ring_ = sequence; }
 
+    bool is_first() const { return ahead_ && ahead_->empty(); }
+
     // A member may have gone without leaving before this contender came, so the cpg worker is asked when that last
     // happened. It is asked once, or contenders that are killed further back could keep the first one waiting for ever.
-    bool needs_abandoned() const { return ahead_ && ahead_->empty() && !abandoned_; }
+    bool needs_abandoned() const { return is_first() && !abandoned_; }
     void on_abandoned(Instant at) { abandoned_ = at; }
 
     // The lease must be about the ring whose members this contender knows. A ring that has just gained quorum may have left

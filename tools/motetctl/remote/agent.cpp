@@ -10,6 +10,7 @@
 #include <filesystem>
 
 #include "libs/base/format.h"
+#include "libs/base/text.h"
 #include "libs/base/unique_fd.h"
 #include "libs/base/version.h"
 #include "libs/config/changes.h"
@@ -20,6 +21,7 @@
 #include "tools/motetctl/config/reading.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/files.h"
+#include "tools/motetctl/lock/groups.h"
 #include "tools/motetctl/programs.h"
 #include "tools/motetctl/remote/cfg_requests.h"
 #include "tools/motetctl/remote/own_files.h"
@@ -35,7 +37,10 @@ namespace {
 using namespace change;
 
 constexpr int kLockTries = 100, kLockPauseMs = 100;  // an interrupted command's agent may still be at its last order
-constexpr const char* kMark = "/change.unfinished";
+constexpr const char *kMark = "/change.unfinished", *kFinished = "/night.finished";
+// A night that was given up must not let next month's skip a node.
+constexpr std::chrono::hours kNightMax{24};
+constexpr std::size_t kOutputLinesShown = 12;
 
 // As a start of the unit would read it.
 File read_at_rest(const std::string& text, const std::string& path, bool as_pair) {
@@ -49,6 +54,24 @@ bool lacks_certificates(const Seen& seen) {
     std::error_code ignored;
     return seen.disk.settings && seen.disk.settings->get("quorum.device.net.tls") != "off" &&
            !std::filesystem::exists(kCertificates, ignored);
+}
+
+std::string night_finished_in(const std::string& state_dir) {
+    std::error_code missing;
+    const auto written = std::filesystem::last_write_time(state_dir + kFinished, missing);
+    const Result<std::string> night = read_state_file(state_dir + kFinished);
+    return night && !missing && std::filesystem::file_time_type::clock::now() - written < kNightMax ? *night : "";
+}
+
+Status set_state_file(const std::string& path, const std::string& text) {
+    if (!text.empty()) return replace_state_file(path, text, 0644);
+    return unlink(path.c_str()) == 0 || errno == ENOENT ? Status(Done{})
+                                                        : Error{formatted("{}: {}", path, std::strerror(errno))};
+}
+
+// Pacemaker and the quorum device have orders of their own, and sbd starts with the engine only.
+bool is_other_dependent(const std::string& unit) {
+    return unit != kEngineUnit && unit != kPacemakerUnit && unit != kDeviceUnit && unit != "sbd";
 }
 
 class Agent {
@@ -76,6 +99,9 @@ private:
     static Status run(const act::PredictShutdown& action, Reply& reply);
     Status run(const act::TryLinks& action, Reply& reply) const;
     Status run(const act::Mark& action, Reply& reply);
+    Status run(const act::Finish& action, Reply&) const { return set_state_file(state_dir_ + kFinished, action.night); }
+    static Status run(const act::RunCommand& action, Reply& reply);
+    static Status run(const act::Reboot& action, Reply& reply);
     Status run(const act::Reload& action, Reply&) const { return reload_ring(invocation_.runtime_dir, action.untried); }
     Status run(const act::Commit&, Reply&) { return files_.commit(), units_.clear(), Done{}; }
     Status run(const act::Undo& action, Reply& reply);
@@ -110,6 +136,7 @@ private:
     std::string path_, state_dir_, mark_path_;
     config::Snapshot in_force_;
     UniqueFd lock_;
+    std::shared_ptr<void> turn_;     // among the nodes that are to stop
     std::string text_, known_text_;  // on the disk; as the command has seen or written it
     OwnFiles files_;
     config::LinkTable links_;                          // for their trial
@@ -153,6 +180,7 @@ Status Agent::look_at_engine(Seen& seen) {
     for (const Json& one : list_of(witness, "addresses"))
         if (flag_of(one, "answers", false)) seen.witness_at.push_back(text_of(one, "address"));
     seen.ring = ring_in(*status);
+    seen.controllers = nodes_with_pacemaker(*status);
     for (const Json& link : list_of(membership, "links"))
         seen.links[{number_of(link, "node"), number_of(link, "link")}] = flag_of(link, "connected", false);
     for (const Json& key : list_of(supervisor, "restart_needed_for"))
@@ -201,6 +229,8 @@ Status Agent::look(Seen& seen) {
         if (key.starts_with("uidgid.") && (!seen.file_changed || (whole && whole->get_or(key, "") == seen.loaded.get(key))))
             for (Settings* settings : {&seen.loaded, &seen.in_force}) settings->set(key, seen.disk.settings->get(key));
     if (const Result<std::string> mark = read_state_file(state_dir_ + kMark)) seen.unfinished = *mark;
+    seen.finished = night_finished_in(state_dir_);
+    if (const Result<std::string> id = read_file("/proc/sys/kernel/random/boot_id")) seen.boot_id = *id;
     pacemaker::look(seen);
     seen.engine = unit_state(kEngineUnit);
     seen.qdevice = unit_state(kDeviceUnit);
@@ -221,6 +251,12 @@ Status Agent::run(const act::Lock& action, Reply&) {
             return Error{formatted("another change is under way ({}); run this command when that change has ended",
                                    other ? *other : "")};
     if (ftruncate(file.get(), 0) == 0) (void)!pwrite(file.get(), action.holder.data(), action.holder.size(), 0);
+    if (action.in_turn && !is_down(invocation_.runtime_dir)) {
+        const auto turn =
+            lock::await_turn(invocation_.runtime_dir, "motetctl-node-stop", static_cast<int>(kServiceLimit.count()));
+        if (!turn) return turn.error();
+        turn_ = *turn;
+    }
     lock_ = std::move(file);
     return Done{};
 }
@@ -320,6 +356,8 @@ Status Agent::run(const act::StopDevice& action, const Seen&) {
 
 Status Agent::run(const act::StopPacemaker& action, const Seen& seen) {
     remember_units(seen);
+    if (Status good = action.hands_over && seen.pacemaker.active ? pacemaker::hand_over(seen.id) : Done{}; !good)
+        return good;
     if (!action.together.empty()) {
         pacemaker::stand_by(action.together);
         if (Status good = action.even_if_it_hangs ? Done{} : pacemaker::await_stops(action.together); !good) return good;
@@ -351,12 +389,18 @@ Status Agent::run(const act::StartPacemaker& action, const Seen& seen) {
     return start(kPacemakerUnit, action.boot);
 }
 
-// sbd starts with the engine only.
-Status Agent::run(const act::StartDependents&, const Seen&) {
-    for (const std::string& unit : units_needing_engine()) {
-        if (unit == kPacemakerUnit || unit == kDeviceUnit || unit == "sbd") continue;
+Status Agent::run(const act::StartDependents& action, const Seen&) {
+    // After a boot systemd has not loaded a unit that is not enabled, and does not list it.
+    Words units = units_needing_engine();
+    units.append_range(action.also);
+    for (const std::string& unit : units) {
+        if (!is_other_dependent(unit)) continue;
         const Unit state = unit_state(unit);
-        if (Status good = state.enabled && !state.active ? systemctl("start", unit) : Done{}; !good) return good;
+        if (Status good = (state.enabled || std::ranges::contains(action.also, unit)) && !state.active
+                              ? systemctl("start", unit)
+                              : Done{};
+            !good)
+            return good;
     }
     return Done{};
 }
@@ -417,7 +461,7 @@ Status Agent::run(const act::CollectEvents&, Reply& reply) const {
 
 Status Agent::run(const act::PredictMove& action, Reply& reply) {
     reply.obstacle = pacemaker::obstacle_to_stop(action.nodes, false);
-    return answer(pacemaker::stranded(action.nodes, action.they_return, reply.resources), reply);
+    return answer(pacemaker::stranded(action.nodes, action.they_return, reply.resources, reply.moves), reply);
 }
 
 Status Agent::run(const act::PredictShutdown& action, Reply& reply) {
@@ -429,9 +473,28 @@ Status Agent::run(const act::Mark& action, Reply&) {
     const std::string path = state_dir_ + kMark;
     // A restart may have brought another state directory.
     if (const std::string earlier = std::exchange(mark_path_, path); earlier != path) unlink(earlier.c_str());
-    if (!action.text.empty()) return replace_state_file(path, action.text, 0644);
-    return unlink(path.c_str()) == 0 || errno == ENOENT ? Status(Done{})
-                                                        : Error{formatted("{}: {}", path, std::strerror(errno))};
+    return set_state_file(path, action.text);
+}
+
+// Its output goes where its errors go, which is no pipe that a daemon started by it could hold open.
+Status Agent::run(const act::RunCommand& action, Reply&) {
+    const Scratch scratch;
+    if (scratch.path().empty()) return Error{"no temporary folder can be made"};
+    const std::string log = scratch.path() + "/output";
+    const Outcome done = run_one({{"timeout", "--kill-after=10", std::to_string(kCommandLimit.count()), "/bin/sh", "-c",
+                                   R"(/bin/sh -c "$1" >"$2" 2>&1)", "sh", action.text, log}},
+                                 kCommandLimit + std::chrono::minutes(1));
+    if (done.status == 0) return Done{};
+    const Result<std::string> output = read_file(log, kOutputLinesShown * 200);
+    Words lines = lines_of(output ? *output : done.errors);
+    lines.erase(lines.begin(), lines.end() - static_cast<std::ptrdiff_t>(std::min(lines.size(), kOutputLinesShown)));
+    return Error{formatted("the command has ended with status {}{}{}", done.status, lines.empty() ? "" : ":\n  ",
+                           joined(lines, "\n  "))};
+}
+
+Status Agent::run(const act::Reboot&, Reply&) {
+    const Outcome done = run_one({{"systemctl", "reboot"}}, std::chrono::minutes(1));
+    return done.status == 0 ? Status(Done{}) : Error{"systemctl reboot: " + done.complaint()};
 }
 
 Status Agent::run(const act::Propose& action, const Seen& seen) {
@@ -458,6 +521,8 @@ Reply Agent::serve(const Action& action) {
     const Status good =
         needs_lock(action) && !lock_ ? Error{"the command does not hold this node's lock"} : std::visit(carry_out, action);
     if (!good) reply.error = good.error().text;
+    for (const auto& [unit, state] : units_)
+        if (is<act::StopEngine>(action) && state.active && is_other_dependent(unit)) reply.names.push_back(unit);
     return reply;
 }
 

@@ -13,6 +13,7 @@ namespace motet::ctl {
 
 inline constexpr std::chrono::seconds kAgentIdleLimit{60};  // without a line, be it empty
 inline constexpr std::chrono::seconds kServiceLimit{1900};  // Pacemaker's unit has 30 minutes to stop its resources
+inline constexpr std::chrono::seconds kCommandLimit{3600};  // of a patch night, on one node
 
 int run_agent(const Invocation& invocation);
 // Serves the orders of one connection. `invocation` has to outlive it.

@@ -1,8 +1,11 @@
 #include "tools/motetctl/remote/fencing.h"
 
+#include <regex.h>
 #include <strings.h>
 
 #include <algorithm>
+#include <array>
+#include <ranges>
 #include <sstream>
 
 #include "tools/motetctl/remote/pacemaker_tools.h"
@@ -43,11 +46,58 @@ Result<Words> ask_fencer(const std::string& option, std::chrono::steady_clock::t
     return devices ? *devices : Words();
 }
 
+bool matches(const std::string& pattern, const std::string& text) {
+    regex_t compiled{};
+    if (regcomp(&compiled, pattern.c_str(), REG_EXTENDED | REG_NOSUB) != 0) return false;
+    const bool found = regexec(&compiled, text.c_str(), 0, nullptr, 0) == 0;
+    regfree(&compiled);
+    return found;
+}
+
+// Pacemaker takes those that name the node, or else those whose pattern fits, or else those of an attribute.
+std::vector<Words> levels_of(const Cib& cib, const std::string& name) {
+    const auto node = std::ranges::find(cib.nodes, name, &Cib::Node::name);
+    std::array<std::map<std::string, std::vector<Words>>, 3> kinds;
+    for (const Cib::Level& level : cib.levels) {
+        if (has({level.target}, name)) kinds[0][name].push_back(level.devices);
+        if (!level.pattern.empty() && matches(level.pattern, name)) kinds[1][level.pattern].push_back(level.devices);
+        if (node != cib.nodes.end() && has(values_of(node->attributes, {level.attribute}), level.value))
+            kinds[2][level.attribute].push_back(level.devices);
+    }
+    const auto& fitting = !kinds[0].empty() ? kinds[0] : !kinds[1].empty() ? kinds[1] : kinds[2];
+    if (fitting.size() <= 1) return fitting.empty() ? std::vector<Words>() : fitting.begin()->second;
+    // Of several that fit it takes any one, so all their devices have to work.
+    return {fitting | std::views::values | std::views::join | std::views::join | std::ranges::to<Words>()};
+}
+
 }  // namespace
+
+bool is_fencing_off(const Cib& cib) { return has({"false", "no", "n", "off", "0"}, fencing_option(cib, "enabled")); }
+
+bool has_watchdog(const Cib& cib, const std::string& node) {
+    if (std::strtol(fencing_option(cib, "watchdog-timeout").c_str(), nullptr, 10) == 0) return false;
+    const auto limit = std::ranges::find(cib.primitives, "fence_watchdog", &Cib::Primitive::type);
+    const auto serves = [&](const FenceDevice& one) { return one.id == limit->id && one.lists(node); };
+    return limit == cib.primitives.end() || std::ranges::any_of(devices_in(cib), serves);
+}
+
+bool FenceDevice::lists(const std::string& node) const { return serves_all || has(targets, node); }
+
+std::vector<Words> ways_to_fence(const Cib& cib, const std::string& node, const Words& able) {
+    std::vector<Words> ways = levels_of(cib, node);
+    for (const std::string& device : ways.empty() ? able : Words()) ways.push_back({device});
+    // fence_kdump only sees a kernel that has crashed write its dump.
+    const auto is_useless = [&](const std::string& device) {
+        const auto one = std::ranges::find(cib.primitives, device, &Cib::Primitive::id);
+        return !has(able, device) || one == cib.primitives.end() || one->type == "fence_kdump";
+    };
+    std::erase_if(ways, [&](const Words& way) { return std::ranges::any_of(way, is_useless); });
+    return ways;
+}
 
 bool needs_devices(const Cib& cib) {
     if (!cib.complete) return true;
-    if (has({"false", "no", "n", "off", "0"}, fencing_option(cib, "enabled"))) return false;
+    if (is_fencing_off(cib)) return false;
     // That agent limits the watchdog to the nodes of its list.
     if (std::ranges::count(cib.primitives, "fence_watchdog", &Cib::Primitive::type) != 0) return true;
     return std::strtol(fencing_option(cib, "watchdog-timeout").c_str(), nullptr, 10) == 0 && !cib.primitives.empty();
@@ -68,7 +118,8 @@ std::vector<FenceDevice> devices_in(const Cib& cib) {
 
 // The fencer of a node knows only the devices that may run there, and a device is often banned from its target. So the CIB
 // is read too. That also spares the devices a question at each look.
-std::map<std::string, change::Fencers> fencers_of(const Words& nodes, const Cib& cib, std::chrono::seconds limit) {
+std::map<std::string, change::Fencers> fencers_of(const Words& nodes, const Cib& cib, const std::set<std::string>& failed,
+                                                  std::chrono::seconds limit) {
     const auto until = std::chrono::steady_clock::now() + limit;
     const std::vector<FenceDevice> devices = devices_in(cib);
     std::map<std::string, change::Fencers> out;
@@ -78,16 +129,26 @@ std::map<std::string, change::Fencers> fencers_of(const Words& nodes, const Cib&
     for (const std::string& node : here ? nodes : Words()) {
         change::Fencers fencers;
         bool ask = false;
+        Words working;
         for (const FenceDevice& one : devices) {
-            const bool lists = one.serves_all || has(one.targets, node), registered = has(*here, one.id);
+            const bool lists = one.lists(node), registered = has(*here, one.id);
+            if (lists || one.targets.empty()) (failed.contains(one.id) ? fencers.failed : working).push_back(one.id);
+            if (failed.contains(one.id)) continue;
             fencers.certain = fencers.certain || (lists && registered);
             ask = ask || (registered && one.targets.empty());
             if (!registered && (lists || one.targets.empty())) fencers.possible.push_back(one.id);
         }
+        // The fencer still offers a device that has failed, and a level needs all of its own.
+        const Words in_levels = levels_of(cib, node) | std::views::join | std::ranges::to<Words>();
+        if (!in_levels.empty()) std::erase_if(fencers.failed, [&](const std::string& one) { return !has(in_levels, one); });
+        if ((!fencers.failed.empty() || !in_levels.empty()) && ways_to_fence(cib, node, working).empty()) {
+            out[node] = {.failed = fencers.failed};
+            continue;
+        }
         if (!fencers.certain && (ask || fencers.possible.empty())) {
             const Result<Words> able = ask_fencer("--list=" + node, until);
             if (!able) continue;
-            fencers.certain = !able->empty();
+            fencers.certain = std::ranges::any_of(*able, [&](const std::string& one) { return !failed.contains(one); });
         }
         out[node] = fencers;
     }

@@ -8,14 +8,22 @@ namespace motet::ctl::pacemaker {
 // Whether Pacemaker would need a device to fence a node. A CIB that is not complete cannot show that it would not.
 bool needs_devices(const Cib& cib);
 
+bool is_fencing_off(const Cib& cib);
+// Whether Pacemaker takes that node for reset by sbd when some time has passed.
+bool has_watchdog(const Cib& cib, const std::string& node);
+
 struct FenceDevice {
     std::string id;
     change::Words targets;  // empty: its agent is asked
     bool serves_all;
+    bool lists(const std::string& node) const;
 };
 std::vector<FenceDevice> devices_in(const Cib& cib);
+// Each way to fence that node, with all the devices that it needs. `able`: those that can fence the node.
+std::vector<change::Words> ways_to_fence(const Cib& cib, const std::string& node, const change::Words& able);
 
 // A node is left out if the CIB is complete and the fencer does not answer before `limit` has passed.
-std::map<std::string, change::Fencers> fencers_of(const change::Words& nodes, const Cib& cib, std::chrono::seconds limit);
+std::map<std::string, change::Fencers> fencers_of(const change::Words& nodes, const Cib& cib,
+                                                  const std::set<std::string>& failed, std::chrono::seconds limit);
 
 }  // namespace motet::ctl::pacemaker

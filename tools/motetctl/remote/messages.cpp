@@ -48,6 +48,7 @@ struct Fields {
         Fields in{json[name], reading};
         in.plain("certain", fencers.certain);
         in.plain("possible", fencers.possible);
+        in.plain("failed", fencers.failed);
     }
     void operator()(const char* name, Managed& managed) {
         Fields in{json[name], reading};
@@ -60,6 +61,10 @@ struct Fields {
         in.plain("failed", managed.failed);
         in.plain("stopped", managed.stopped);
         in.plain("starting", managed.starting);
+        in.plain("given_up", managed.given_up);
+        in.plain("maintenance", managed.maintenance);
+        in.plain("fencing_off", managed.fencing_off);
+        in.plain("unmanaged", managed.unmanaged);
     }
     void operator()(const char* name, Unit& unit) {
         Fields in{json[name], reading};
@@ -97,6 +102,7 @@ struct Fields {
         Fields{json["given"], reading}.file(seen.given);
         for (const auto& [name, text] : {std::pair("release", &seen.release),
                                          {"host", &seen.host_name},
+                                         {"boot_id", &seen.boot_id},
                                          {"unfinished", &seen.unfinished},
                                          {"key_in_force", &seen.key_in_force},
                                          {"not_in_force", &seen.not_in_force},
@@ -133,6 +139,8 @@ struct Fields {
             plain(name, *words);
         plain("node", seen.id);
         plain("ring", seen.ring);
+        plain("controllers", seen.controllers);
+        (*this)("finished", seen.finished);
         plain("links", seen.links);
         (*this)("managed", seen.managed);
         plain("health", seen.health);
@@ -152,6 +160,7 @@ struct Fields {
         if (reading || !reply.error.empty()) plain("error", reply.error);
         plain("names", reply.names);
         plain("going_on", reply.resources);
+        plain("moves", reply.moves);
         plain("obstacle", reply.obstacle);
         (*this)("files", reply.files);
         seen(reply.seen);
@@ -187,7 +196,9 @@ struct OrderFields : Fields {
     }
     bool code(act::CollectReport&) { return is("report"); }
     bool code(act::CollectEvents&) { return is("events"); }
-    bool code(act::Lock& a) { return is("lock") && coded("text", a.holder) && field("names", a.credentials); }
+    bool code(act::Lock& a) {
+        return is("lock") && coded("text", a.holder) && field("names", a.credentials) && field("flag", a.in_turn);
+    }
     bool code(act::Check& a) {
         return is("try") && field("node", a.node) && coded("contents", a.contents) && field("flag", a.starts);
     }
@@ -214,10 +225,14 @@ struct OrderFields : Fields {
         return is("stop-units", "qdevice") && field("for_now", for_now) && (a.disables = !for_now, true);
     }
     bool code(act::StopPacemaker& a) {
-        return is("stop-units", "pacemaker") && field("names", a.together) && field("for_now", a.even_if_it_hangs);
+        return is("stop-units", "pacemaker") && field("names", a.together) && field("for_now", a.even_if_it_hangs) &&
+               field("hands_over", a.hands_over);
     }
     bool code(act::StartPacemaker& a) { return is("start", "pacemaker") && boot(a.boot); }
-    bool code(act::StartDependents&) { return is("start", "others"); }
+    bool code(act::StartDependents& a) { return is("start", "others") && field("names", a.also); }
+    bool code(act::RunCommand& a) { return is("run") && coded("text", a.text); }
+    bool code(act::Reboot&) { return is("reboot"); }
+    bool code(act::Finish& a) { return is("finish") && coded("text", a.night); }
     bool code(act::Settle& a) { return is("settle") && field("flag", a.idle); }
     bool code(act::Forget& a) { return is("forget") && field("names", a.nodes) && field("flag", a.in_stored_cib); }
     bool code(act::Retire&) { return is("retire"); }

@@ -44,6 +44,16 @@ Words lost(const Words& before, const Words& after) {
     return out;
 }
 
+Words moves_between(const change::Managed& before, const change::Managed& after) {
+    Words moves;
+    for (const auto& [name, nodes] : after.instances)
+        for (const NodeId node : nodes)
+            if (name != change::kServingResource && before.instances.contains(name) && after.online.contains(node) &&
+                !std::ranges::contains(before.instances.at(name), node))
+                moves.push_back(formatted("{} moves to {}", name, after.online.at(node)));
+    return moves;
+}
+
 ClusterStatus::Node node_in(const ClusterStatus& now, const std::string& name) {
     const auto found = std::ranges::find(now.nodes, name, &ClusterStatus::Node::name);
     return found == now.nodes.end() ? ClusterStatus::Node() : *found;
@@ -191,7 +201,7 @@ void look_at_former_remotes(change::Seen& seen) {
 }
 
 // In two calls, as Pacemaker 3.0 leaves the outcome out of the XML of a simulation with --node-down.
-Result<Words> stranded(const Words& nodes, bool return_soon, Words& going_on) {
+Result<Words> stranded(const Words& nodes, bool return_soon, Words& going_on, Words& moves) {
     const Scratch scratch;
     if (scratch.path().empty()) return Error{"no temporary folder can be made"};
     const std::string outcome = scratch.path() + "/cib.xml";
@@ -202,6 +212,7 @@ Result<Words> stranded(const Words& nodes, bool return_soon, Words& going_on) {
     const Words now = active_in(*before, return_soon), then = active_in(*after);
     for (const std::string& name : then)
         if (std::ranges::count(going_on, name) < std::ranges::count(now, name)) going_on.push_back(name);
+    moves = moves_between(status_in(*before), status_in(*after));
     Words out = lost(now, then);
     // A clone's copy that is not managed would go on, on a machine that nobody fences any more.
     for (const std::string& name : return_soon ? Words() : lost(active_on(*before, nodes, false), out)) out.push_back(name);
@@ -287,6 +298,21 @@ Status await_stops(const Words& ids) {
                           : change::about_unclean(*now.unclean.begin()),
                       kWayBack)};
     }
+}
+
+Status hand_over(NodeId node) {
+    const Result<ClusterStatus> before = status();
+    if (!before) return before.error();
+    stand_by({std::to_string(node)});
+    Status good = await_stops({std::to_string(node)});
+    if (good) good = settle(true);
+    const Result<ClusterStatus> after = good ? status() : good.error();
+    Words gone = after ? lost(active_in(*before, true), active_in(*after)) : Words();
+    std::erase(gone, change::kServingResource);
+    if (after && gone.empty()) return Done{};
+    end_standby();
+    return after ? Error{formatted("no other node has started {}, so this one stays; see crm_mon -1 -r", joined(gone))}
+                 : after.error();
 }
 
 void end_standby() {

@@ -16,7 +16,7 @@ void look_at_cib(change::Seen& seen, const Result<Cib>& cib);
 void look_at_former_remotes(change::Seen& seen);
 // The instances and primaries, without fence devices, that would run nowhere if these nodes stopped. If they `return_soon`,
 // what is not managed just goes on.
-Result<change::Words> stranded(const change::Words& nodes, bool return_soon, change::Words& going_on);
+Result<change::Words> stranded(const change::Words& nodes, bool return_soon, change::Words& going_on, change::Words& moves);
 // Why the orderly shutdown of these nodes would hang, or leave resources stopped; "" also if Pacemaker cannot tell.
 std::string obstacle_to_stop(const change::Words& nodes, bool all);
 // False in maintenance mode, and while the resource of dlm_controld is not managed.
@@ -25,6 +25,8 @@ bool may_end_dlm(NodeId node);
 void stand_by(const change::Words& ids);
 // After that. It fails if a stop has failed, or if Pacemaker makes no progress.
 Status await_stops(const change::Words& ids);
+// For a node that stops alone. If a resource then runs nowhere, the node takes its resources back, and this fails.
+Status hand_over(NodeId node);
 // After such a stop was interrupted.
 void end_standby();
 // Waits until this node is online; with `idle` also until nothing is left to do.

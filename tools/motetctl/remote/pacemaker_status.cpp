@@ -83,16 +83,24 @@ change::Managed status_in(const ClusterStatus& status, bool managed_only) {
         if (id != 0 && node.standby && !node.pending) out.standby.insert(id);
     }
     for (const ClusterStatus::Resource& one : status.resources) {
+        const std::string id = one.id.substr(0, one.id.find(':')), primary = std::string(change::kPrimaryOf) + id;
+        const bool runs = one.active && !one.failed && !out.unclean.contains(one.node_name);
         // Fence devices are often banned from a node, and fence without running.
-        if (one.agent.starts_with("stonith:")) continue;
-        const std::string id = one.id.substr(0, one.id.find(':')), primary = "the primary of " + id;
+        if (one.agent.starts_with("stonith:")) {
+            if (runs) out.devices.insert(id);
+            if (std::ranges::contains(status.failures, id, &ClusterStatus::Failure::resource))
+                out.failed_devices.insert(id);
+            continue;
+        }
         // The containers, addresses and connections of a bundle have a name each, but are copies of one thing.
         const std::string name = !one.bundle.empty() && id.starts_with(one.bundle + "-") ? one.bundle : id;
         if (one.target_role == "Stopped" || one.target_role == "stopped") out.disabled.insert({name, primary});
+        if (one.target_role == "Unpromoted" || one.target_role == "Slave") out.disabled.insert(primary);
         for (const auto& [resource, action] : status.failures)
             if (resource == id && !out.disabled.contains(name)) out.failed.insert(action == "promote" ? primary : name);
         out.stopped.insert(name);
-        if (!one.active || one.failed || (managed_only && !one.managed) || out.unclean.contains(one.node_name)) continue;
+        if (!one.managed && !one.failed) out.unmanaged.insert(name);
+        if (!runs || (managed_only && !one.managed)) continue;
         const NodeId node = member_id(one.node_id);
         out.instances[name].push_back(node);
         if (one.role != "Promoted" && one.role != "Master") continue;
@@ -100,15 +108,14 @@ change::Managed status_in(const ClusterStatus& status, bool managed_only) {
         out.primaries.insert(node);
     }
     for (const auto& running : out.instances) out.stopped.erase(running.first);
+    for (const std::string& running : out.devices) out.failed_devices.erase(running);
     return out;
 }
 
 NodeIds configured_standby(const Cib& cib) {
-    const std::set<std::string> yes{"on", "true", "yes", "y", "1"};
     NodeIds out;
     for (const Cib::Node& node : cib.nodes)
-        for (const auto& [name, value] : node.attributes)
-            if (name == "standby" && yes.contains(value)) out.insert(member_id(node.id));
+        if (is_true(node.attributes, "standby")) out.insert(member_id(node.id));
     return out;
 }
 

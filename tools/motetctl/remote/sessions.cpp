@@ -29,9 +29,11 @@ constexpr int kNotFound = 127;
 // What starts or stops a unit may have to wait for Pacemaker's resources.
 std::chrono::seconds limit_of(const Action& action) {
     if (is<act::Look, act::CollectEvents>(action)) return 60s;
+    if (const auto* const lock = std::get_if<act::Lock>(&action); lock != nullptr && lock->in_turn)
+        return 2 * kServiceLimit;
     const State state = after({}, action);
     const bool services = state.joined || state.running != Units() || state.stopped != Units() ||
-                          is<act::StartDependents, act::Settle, act::Undo>(action);
+                          is<act::StartDependents, act::Settle, act::Undo, act::RunCommand>(action);
     return services ? 2 * kServiceLimit : 300s;
 }
 
@@ -181,6 +183,11 @@ std::vector<Reply> Sessions::ask(const std::vector<Call>& calls, const std::stri
         replies.push_back(session.reply.value_or(session.ended));
     }
     return replies;
+}
+
+void Sessions::disconnect(const std::string& host) {
+    if (sessions_.contains(host) && sessions_.at(host).socket) close(host, "the machine boots");
+    sessions_.erase(host);
 }
 
 void Sessions::pause(std::chrono::milliseconds time, const std::string& waiting) {

@@ -25,6 +25,7 @@ public:
     }
 
     std::vector<change::Reply> ask(const std::vector<Call>& calls, const std::string& waiting) override;
+    void disconnect(const std::string& host) override;
     void pause(std::chrono::milliseconds time, const std::string& waiting) override;
     std::chrono::milliseconds now() override;
     // False: nothing has come in time.

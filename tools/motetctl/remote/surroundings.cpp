@@ -15,6 +15,7 @@
 #include "tools/motetctl/remote/fencing.h"
 #include "tools/motetctl/remote/pacemaker.h"
 #include "tools/motetctl/remote/pacemaker_tools.h"
+#include "tools/motetctl/remote/simulation.h"
 #include "tools/motetctl/remote/units.h"
 #include "tools/motetctl/request.h"
 
@@ -62,14 +63,13 @@ bool controllers_changed_within(const Invocation& invocation, std::chrono::milli
     return active_for(kPacemakerUnit) < time;
 }
 
-void examine_with(const Result<pacemaker::Cib>& read, const Invocation& invocation, change::Seen& seen,
-                  const change::Words& nodes, pacemaker::Depth depth) {
-    const std::chrono::seconds limit = depth == pacemaker::Depth::glance ? kHealthLimit : kExamineLimit;
-    if (change::has_arbiter(seen.loaded)) seen.device = device_settings(limit);
-    if (!read && !seen.has_cib) return;
-    const pacemaker::Cib cib = read ? *read : pacemaker::Cib();
-    if (seen.has_cib) seen.fencers = pacemaker::fencers_of(nodes, cib, limit);
-    if (!seen.pacemaker.active || !seen.pacemaker_tools) return;
+std::chrono::seconds limit_at(pacemaker::Depth depth) {
+    return depth == pacemaker::Depth::glance ? kHealthLimit : kExamineLimit;
+}
+
+void observe_pacemaker(const pacemaker::Cib& cib, const Invocation& invocation, change::Seen& seen,
+                       const change::Words& nodes, pacemaker::Depth depth) {
+    const std::chrono::seconds limit = limit_at(depth);
     const auto is_known = [&](const std::string& name) {
         return std::ranges::any_of(seen.cib_nodes, [&](const auto& one) { return one.second == name; });
     };
@@ -78,6 +78,9 @@ void examine_with(const Result<pacemaker::Cib>& read, const Invocation& invocati
         change::Managed managed = pacemaker::observe(limit, depth);
         managed.starting = controllers_changed_within(
             invocation, deadtime_in(cib) + (depth == pacemaker::Depth::glance ? kHealthStartTime : kStartTime));
+        managed.maintenance = pacemaker::is_true(cib.options, "maintenance-mode");
+        managed.fencing_off = pacemaker::is_fencing_off(cib);
+        pacemaker::find_given_up(managed, limit);
         for (const NodeId id : pacemaker::configured_standby(cib))
             if (!managed.online.contains(id)) managed.standby.insert(id);
         return managed;
@@ -88,6 +91,17 @@ void examine_with(const Result<pacemaker::Cib>& read, const Invocation& invocati
     seen.managed = observe();
 }
 
+void examine_with(const Result<pacemaker::Cib>& read, const Invocation& invocation, change::Seen& seen,
+                  const change::Words& nodes, pacemaker::Depth depth) {
+    const std::chrono::seconds limit = limit_at(depth);
+    if (change::has_arbiter(seen.loaded)) seen.device = device_settings(limit);
+    if (!read && !seen.has_cib) return;
+    const pacemaker::Cib cib = read ? *read : pacemaker::Cib();
+    if (seen.pacemaker.active && seen.pacemaker_tools) observe_pacemaker(cib, invocation, seen, nodes, depth);
+    if (seen.has_cib)
+        seen.fencers = pacemaker::fencers_of(nodes, cib, seen.managed.value_or(change::Managed()).failed_devices, limit);
+}
+
 }  // namespace
 
 NodeIds ring_in(const Answer& status) {
@@ -95,6 +109,13 @@ NodeIds ring_in(const Answer& status) {
     for (const Json& member : list_of(section(status, "membership"), "members"))
         if (text_of(member, "state") == "joined") ring.insert(static_cast<NodeId>(number_of(member, "id")));
     return ring;
+}
+
+NodeIds nodes_with_pacemaker(const Answer& status) {
+    NodeIds nodes;
+    for (const status::Cpg::Member& member : health::controllers_in(status).value_or(status::Cpg::Group()).members)
+        nodes.insert(member.node);
+    return nodes;
 }
 
 void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, pacemaker::Depth depth) {
@@ -112,8 +133,8 @@ Section own_flaws(const Invocation& invocation, const Answer& status) {
     seen.id = static_cast<NodeId>(number_of(section(status, "supervisor"), "node"));
     seen.loaded = change::Settings::of(config::as_written(*snapshot));
     seen.ring = ring_in(status);
-    const auto controllers = health::controllers_in(status).value_or(status::Cpg::Group()).members;
-    seen.pacemaker.active = std::ranges::count(controllers, seen.id, &status::Cpg::Member::node) != 0;
+    const NodeIds controllers = nodes_with_pacemaker(status);
+    seen.pacemaker.active = controllers.contains(seen.id);
     const bool installed = seen.pacemaker_tools = access("/usr/sbin/crm_mon", X_OK) == 0;
     if (installed && !seen.pacemaker.active) seen.pacemaker = unit_state(kPacemakerUnit);
     const Result<pacemaker::Cib> cib = pacemaker::current_cib(seen, kHealthLimit);

@@ -8,6 +8,7 @@
 namespace motet::ctl {
 
 NodeIds ring_in(const Answer& status);
+NodeIds nodes_with_pacemaker(const Answer& status);
 
 // Fills in `fencers` for these nodes, `managed` and `device`.
 void examine(const Invocation& invocation, change::Seen& seen, const change::Words& nodes, pacemaker::Depth depth);

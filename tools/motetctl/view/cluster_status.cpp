@@ -96,9 +96,15 @@ Json of_pacemaker(const change::Survey& survey, Sessions& sessions) {
             best = &one;
     if (best == nullptr) return Json::object();
     const change::Managed& managed = *best->seen.managed;
-    Json out{{"resources", Json::array()}};
-    for (const auto& [name, nodes] : managed.instances) out["resources"].push_back({{"name", name}, {"nodes", nodes}});
-    for (const std::string& name : managed.stopped) out["resources"].push_back({{"name", name}, {"nodes", Json::array()}});
+    Json out{{"resources", Json::array()}, {"maintenance", managed.maintenance}, {"fencing_off", managed.fencing_off}};
+    const auto add = [&](const std::string& name, const std::vector<NodeId>& nodes) {
+        out["resources"].push_back({{"name", name},
+                                    {"nodes", nodes},
+                                    {"disabled", managed.disabled.contains(name)},
+                                    {"unmanaged", managed.unmanaged.contains(name)}});
+    };
+    for (const auto& [name, nodes] : managed.instances) add(name, nodes);
+    for (const std::string& name : managed.stopped) add(name, {});
     change::Reply reply = sessions.ask({{best->host.value_or(""), change::act::CollectEvents{}}}, "Asking Pacemaker").at(0);
     if (const Result<std::vector<Json>> fencings = fencings_of(reply.files["fencing"])) {
         const auto last =
@@ -106,6 +112,22 @@ Json of_pacemaker(const change::Survey& survey, Sessions& sessions) {
         out["last_fencing"] = last == fencings->end() ? Json() : *last;
     }
     return out;
+}
+
+// What an administrator has chosen is no trouble, but is easily forgotten.
+std::string chosen_line(const Json& all) {
+    const bool maintenance = flag_of(all, "maintenance", false);
+    Words chosen;
+    if (maintenance) chosen.emplace_back("maintenance mode is on");
+    if (flag_of(all, "fencing_off", false)) chosen.emplace_back("fencing is switched off");
+    for (const auto& [flag, label] : {std::pair("disabled", "stopped"), {"unmanaged", "not managed"}}) {
+        Words names;
+        for (const Json& resource : all["resources"])
+            if (flag_of(resource, flag, false)) names.push_back(text_of(resource, "name"));
+        if (!names.empty() && !(maintenance && std::string_view(flag) == "unmanaged"))
+            chosen.push_back(formatted("{}: {}", label, joined(names)));
+    }
+    return chosen.empty() ? "" : hanging(padded("On purpose", 13), joined(chosen, "; "));
 }
 
 std::string pacemaker_lines(const Json& all, const change::Survey& survey) {
@@ -125,6 +147,7 @@ std::string pacemaker_lines(const Json& all, const change::Survey& survey) {
         out += hanging(padded(out.empty() ? "Resources" : "", 13), formatted("{}: {}", where, joined(names)));
     }
     if (out.empty()) out = padded("Resources", 13) + "none\n";
+    out += chosen_line(all);
     if (all.contains("last_fencing")) {
         const Json& last = all["last_fencing"];
         out +=

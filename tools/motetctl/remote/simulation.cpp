@@ -1,0 +1,60 @@
+#include "tools/motetctl/remote/simulation.h"
+
+#include <functional>
+
+#include "libs/base/format.h"
+#include "tools/motetctl/files.h"
+#include "tools/motetctl/remote/pacemaker_status.h"
+#include "tools/motetctl/remote/pacemaker_tools.h"
+
+namespace motet::ctl::pacemaker {
+
+// In two calls, as Pacemaker 3.0 can leave the outcome out of the XML of a simulation.
+std::vector<Result<change::Managed>> outcomes_of(const std::vector<Result<std::string>>& cibs, std::chrono::seconds limit) {
+    const Scratch scratch;
+    if (scratch.path().empty()) return {cibs.size(), Error{"no temporary folder can be made"}};
+    std::vector<Program> simulations, readings;
+    for (const Result<std::string>& cib : cibs) {
+        const std::string saved = formatted("{}/{}.xml", scratch.path(), simulations.size());
+        simulations.push_back(
+            {{"/usr/sbin/crm_simulate", "--xml-pipe", "--simulate", "--quiet", "--save-output=" + saved}, cib ? *cib : ""});
+        readings.push_back({{"/usr/sbin/crm_simulate", "--xml-file=" + saved, "--output-as=xml"}});
+    }
+    const std::vector<Outcome> simulated = run_all(simulations, limit), read = run_all(readings, limit);
+    std::vector<Result<change::Managed>> out;
+    for (std::size_t i = 0; i < cibs.size(); ++i) {
+        const Outcome& last = simulated[i].status != 0 ? simulated[i] : read[i];
+        const Result<ClusterStatus> status = !cibs[i]           ? cibs[i].error()
+                                             : last.status != 0 ? Error{"crm_simulate: " + last.complaint()}
+                                                                : read_status(last.output);
+        out.push_back(status ? Result<change::Managed>(status_in(*status)) : status.error());
+    }
+    return out;
+}
+
+// A failure stays in the status long after its recovery, and an administrator may since have stopped the resource in many
+// ways. So the scheduler is asked: it does not start such a resource now, and would without the failures.
+void find_given_up(change::Managed& now, std::chrono::seconds limit) {
+    std::set<std::string> suspects = now.failed;
+    std::erase_if(suspects, [&](const std::string& name) { return now.instances.contains(name); });
+    if (suspects.empty() && now.failed_devices.empty()) return;
+    const Result<std::string> cib = tool({"cibadmin", "--query"}, limit);
+    const auto outcomes = outcomes_of({cib, cib ? without_failures(*cib) : cib}, limit);
+    const Result<change::Managed>&next = outcomes[0], &cleaned = outcomes[1];
+    const bool at_rest = now.activity == change::Managed::Activity::idle;
+    const auto is_given_up = [&](const std::string& name) {
+        const auto runs = [&](const change::Managed& then) {
+            return then.instances.contains(name) || then.devices.contains(name);
+        };
+        if (!next || !cleaned) return at_rest;
+        // An agent may withdraw its score when a promotion fails, and a simulation runs no agent.
+        if (name.starts_with(change::kPrimaryOf) && next->instances.contains(name.substr(change::kPrimaryOf.size())))
+            return at_rest && !runs(*next) && !now.maintenance;
+        return !runs(*next) && runs(*cleaned);
+    };
+    std::erase_if(suspects, std::not_fn(is_given_up));
+    std::erase_if(now.failed_devices, std::not_fn(is_given_up));
+    now.given_up = suspects;
+}
+
+}  // namespace motet::ctl::pacemaker

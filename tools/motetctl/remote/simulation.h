@@ -1,0 +1,15 @@
+// What Pacemaker's own scheduler makes of a CIB. The cluster notices nothing of it.
+#pragma once
+#include "tools/motetctl/change/agents.h"
+#include "tools/motetctl/pacemaker_xml.h"
+
+namespace motet::ctl::pacemaker {
+
+// For each CIB the status after its next transition, in which every action and every fencing succeeds. They run side by
+// side.
+std::vector<Result<change::Managed>> outcomes_of(const std::vector<Result<std::string>>& cibs, std::chrono::seconds limit);
+
+// Fills in `given_up`, and leaves in `failed_devices` only those that Pacemaker has given up too.
+void find_given_up(change::Managed& now, std::chrono::seconds limit);
+
+}  // namespace motet::ctl::pacemaker
