@@ -73,7 +73,7 @@ class Fenced:
         self.cluster, self.home = cluster, Path(cluster.file("fencing"))
         self.nodes = {node.number: SbdNode(cluster, node.number, lambda _node, _line: None) for node in cluster.nodes}
         self.configuration, self.sbd = configuration, sbd
-        self.properties = {"dc-deadtime": "2s", "startup-fencing": "false", **(properties or {})}
+        self.properties: dict[str, object] = {"dc-deadtime": "2s", "startup-fencing": "false", **(properties or {})}
         self.properties |= {"stonith-watchdog-timeout": f"{2 * WATCHDOG_SECONDS}s"} if sbd else {}
         self.closing = threading.Event()
         self.switch = threading.Thread(target=self._obey, daemon=True)
