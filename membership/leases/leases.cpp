@@ -293,6 +293,11 @@ bool Leases::is_quorum_by_votes(std::span<const NodeId> nodes) const {
     return config_.rule.is_majority(nodes) && config_.rule.is_quorum(nodes, false);
 }
 
+bool Leases::may_be_quorum(std::span<const NodeId> nodes) const {
+    const quorum::Rule& rule = config_.rule;
+    return rule.votes_of(nodes) * 2 >= rule.node_votes() && (rule.is_quorum(nodes, true) || rule.tie_breaker != 0);
+}
+
 bool Leases::needs_new_ring(Instant now) const {
     return !ringless_ && confirmed() && lacks_lease_of(now) == 0 && (quorum_.lapsed || has_broken_lease(now));
 }

@@ -133,9 +133,8 @@ public:
     bool is_majority() const { return majority_; }
     // Whether these nodes have that, and need no other vote for quorum.
     bool is_quorum_by_votes(std::span<const NodeId> nodes) const;
-    bool has_half_of_the_votes(std::span<const NodeId> nodes) const {
-        return config_.rule.votes_of(nodes) * 2 >= config_.rule.node_votes();
-    }
+    // Whether they have that, or half of the votes and a tie breaker or arbiter to ask.
+    bool may_be_quorum(std::span<const NodeId> nodes) const;
     // Whether the ring has to wait for inherited leases too.
     bool minds_inherited() const;
     // What keeps the vote of a device from counting; it is over if nothing does.

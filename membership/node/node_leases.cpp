@@ -113,7 +113,7 @@ std::vector<NodeId> Node::in_the_way() const {
     if (!leases_.quorate() || stale_view_.in_vain_for(now_) < config_.timeout()) return {};
     std::vector<NodeId> steady, others;
     for (const NodeId node : totem_.considered()) (heartbeats_.flaps(node, now_) ? others : steady).push_back(node);
-    return leases_.has_half_of_the_votes(steady) ? others : std::vector<NodeId>();
+    return leases_.may_be_quorum(steady) ? others : std::vector<NodeId>();
 }
 
 // Totem notices silence, but a link that loses most packets can keep it forming rings for ever.

@@ -91,7 +91,7 @@ private:
         add(Act::crash, order[0]);
         pass(3 * timeout_us_);
         add(Act::crash, order[1]);
-        costs(without(up_to(plan_.nodes), {order[0], order[1]}), lease_us());
+        costs(without(up_to(plan_.nodes), {order[0]}), lease_us());
         pass(number(1000, static_cast<std::uint32_t>(timeout_us_ * 8 / 10)));
         add(Act::start, order[1]);
     }
