@@ -77,6 +77,7 @@ def packages(checks: Checks) -> None:
             return
         files = [str(path)[len(root) :] for path in Path(root).rglob("*") if not path.is_dir()]
     places = {"systemdunitdir": "usr/lib/systemd/system", "sysusersdir": "usr/lib/sysusers.d", "tmpfilesdir": "usr/lib/tmpfiles.d"}
+    places |= {"ocfdir": "usr/lib/ocf/resource.d/motet"}
     places |= {"libdir": "usr/lib/triplet", "libexecdir": "usr/libexec", "sysconfdir": "etc", "prefix": "usr"}
     for variable, debian in places.items():
         here = run("make", "-s", f"--eval=value: ; @echo $({variable})", "value").stdout.strip().rstrip("/") + "/"

@@ -179,6 +179,7 @@ void Row::note(Verdict found, std::string text) {
 
 std::vector<Row> failures_of(const Site& site) {
     std::vector<Row> rows;
+    rows.reserve(site.members.size());
     for (const auto& [node, member] : site.members) rows.push_back(loss_of(site, Kind::node, member.name, {node}));
     for (const unsigned network : site.members.size() > 1 ? site.networks : std::set<unsigned>())
         rows.push_back(loss_of_network(site, network));

@@ -37,6 +37,7 @@ void ask_fencer(const Cib& cib, Pacemaker& out) {
     const std::vector<tools::FenceDevice> devices = tools::devices_in(cib);
     const auto is_dynamic = [](const tools::FenceDevice& one) { return one.targets.empty() && !one.serves_all; };
     std::vector<ctl::Program> questions;
+    questions.reserve(devices.size());
     for (const tools::FenceDevice& one : devices) questions.push_back({{"/usr/sbin/stonith_admin", "--query=" + one.id}});
     for (const Cib::Node& node : std::ranges::any_of(devices, is_dynamic) ? cib.nodes : std::vector<Cib::Node>())
         questions.push_back({{"/usr/sbin/stonith_admin", "--list=" + node.name, "--output-as=xml"}});

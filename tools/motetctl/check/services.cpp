@@ -13,7 +13,7 @@ using Fate = Service::Fate;
 using Fencing = Row::Fencing;
 
 Pacemaker::Device state_of(const std::string& device, const Pacemaker& pacemaker, const Managed& then) {
-    const Pacemaker::Device own = pacemaker.devices.contains(device) ? pacemaker.devices.at(device) : Pacemaker::Device();
+    Pacemaker::Device own = pacemaker.devices.contains(device) ? pacemaker.devices.at(device) : Pacemaker::Device();
     if (own.works == Known::no) return own;
     if (pacemaker.now.failed_devices.contains(device))
         return {Known::no, "has failed on every node. Mend it, and run `crm_resource --cleanup`."};
