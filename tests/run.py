@@ -31,7 +31,8 @@ from harness.processes import signal_all, tree
 from harness.verdict import LATE
 from leftovers import run_test
 
-LIMIT_SECONDS = 900  # of one test; then it is stopped with all that it started
+# Of one test; then it is stopped with all that it started. The run with sanitizers sets that variable, and is far slower.
+LIMIT_SECONDS = 1800 if "MOTET_SIM_SEEDS" in os.environ else 900
 LONG_LIMIT_SECONDS = 4 * 3600  # of one that stands in a list
 WRONG_LINE = re.compile(r"^(not ok - |\[  FAILED  \])", re.M)
 LATE_LINE = re.compile(r"^late - ", re.M)
