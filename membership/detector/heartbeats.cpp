@@ -381,7 +381,7 @@ wire::LinkReport::Content Heartbeats::own_report(Instant now) const {
     const bool reached = witness ? reaches_witness(now) : device_refused_until_ <= now;
     return {.votes = config_.votes,
             .quorate = need_.has_quorum,
-            .was_cut_off = was_cut_off_,
+            .was_cut_off = was_cut_off_ || (need_.has_quorum && now < paused_lately_until_),
             .needed = need_.threshold,
             .tie_ring = need_.tie_ring,
             .arbiter_votes = reached ? need_.arbiter_votes : 0,
@@ -413,6 +413,8 @@ void Heartbeats::follow_reach(Instant now) {
 }
 
 void Heartbeats::follow_links(Instant now) {
+    // This runs in every round. The links of a node that stutters prove themselves to some members and not to others.
+    if (followed_at_ != Instant{} && now - followed_at_ >= silence()) paused_lately_until_ = now + config_.timeout;
     followed_at_ = now;
     follow_due_ = kNever;
     follow_reach(now);

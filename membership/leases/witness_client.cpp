@@ -28,11 +28,15 @@ void WitnessClient::reconfigure(Config config, bool asks, Instant now) {
     asks_ = asks;
 }
 
-// A node without a lease has no quorum to keep, and does not wait.
+// A node without a lease has no quorum to keep. It waits only for the moment in which the witness hears all members, or
+// each of them would need a ring of its own to count the vote.
 Instant WitnessClient::awaited_until(const Ring& ring) const {
     const WitnessLease& lease = leases_.witness();
-    if (ring.held_since == kNever || lease.until() == Instant{} || lease.confirms(ring.seq)) return {};
-    return is_half(config_.rule, ring.members) ? lease.until() + kTelling : Instant{};
+    if (ring.held_since == kNever || lease.confirms(ring.seq) || !is_half(config_.rule, ring.members)) return {};
+    const bool all_ask = ring.members.size() > 1 && lease.heard_until() > ring.held_since;
+    return std::max(
+        lease.until() == Instant{} ? Instant{} : lease.until() + kTelling,
+        all_ask ? ring.held_since + std::min(config_.join * 3, config_.timeout / kRequestsPerLease) : Instant{});
 }
 
 witness::Request WitnessClient::ask(const Ring& ring, std::vector<NodeId> reached, Instant now) {

@@ -38,7 +38,8 @@ bool Core::relays(const SendQueue& queue) {
     if (!relays_ || !repairs() || queue.empty()) return false;
     const std::size_t packets = (queue.pending() + carrier_max() - 1) / carrier_max();
     // Each copy that is lost on a bad link has to be asked for and repeated, which a saturated ring has no room for.
-    return relay_.takes(packets, config_.relay == Config::Relay::always || out_->has_bad_link_but_to(next_), now_);
+    if (out_->has_bad_link_but_to(next_)) return relay_.takes(packets, Relay::When::copies_get_lost, now_);
+    return relay_.takes(packets, config_.relay == Config::Relay::always ? Relay::When::always : Relay::When::busy, now_);
 }
 
 // It fills the last carrier, or a new one.

@@ -59,9 +59,9 @@ bool Relay::begin_visit(const Rotation& rotation, Instant now) {
     return true;
 }
 
-bool Relay::takes(std::size_t packets, bool always, Instant now) {
-    const bool busy = always ? members_ > 2 : members_ >= kMembersLeast && (crowded_ || packets > kBulkPackets);
-    if (always) trial_bytes_ = 0;
+bool Relay::takes(std::size_t packets, When when, Instant now) {
+    const bool busy = when != When::busy ? members_ > 2 : members_ >= kMembersLeast && (crowded_ || packets > kBulkPackets);
+    if (when == When::copies_get_lost) trial_bytes_ = 0;
     if (!busy || gives_way(now) || trial_bytes_ != 0) return false;
     since_use_ = 0;
     return true;

@@ -28,8 +28,10 @@ public:
     // True: the relay gives way from now on.
     bool begin_visit(const Rotation& rotation, Instant now);
     bool gives_way(Instant now) const { return now < paused_until_; }
-    // Whether the frames of this visit are relayed. `always`: also in a small or quiet ring, and without trials.
-    bool takes(std::size_t packets, bool always, Instant now);
+    // The last two hold also in a small or quiet ring. Where copies get lost, no trial is made with them.
+    enum class When : std::uint8_t { busy, always, copies_get_lost };
+    // Whether the frames of this visit are relayed.
+    bool takes(std::size_t packets, When when, Instant now);
     // The most bytes that this visit may send.
     std::size_t bytes_max() const { return trial_bytes_ != 0 ? trial_bytes_ : SIZE_MAX; }
 

@@ -108,6 +108,7 @@ private:
     Instant look_due_, knet_at_ = kNever;
     std::uint64_t knet_generation_ = 0;
     std::uint32_t knet_network_ = 0;
+    std::map<NodeId, Instant> parts_dropped_at_;    // by libknet, which has missed a restart of that node
     Instant unlinked_until_;    // Availability does not count on this node before
 
     std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0, stopped_in_ = 0;
@@ -256,7 +257,8 @@ private:
     void judge_flow();
     void finish();                   // heal, E1 to E3 and E5
     std::uint64_t gave_up() const;   // how often a node found that it cannot receive
-    bool converged(std::string* why);
+    // The leases have to last for `ahead`. A ring that is waited for is looked at again a moment later.
+    bool converged(std::string* why, Duration ahead = milliseconds(120));
     bool awaits_witness() const;
     bool markers_delivered(std::string* why);
     bool views_full(std::string* why);

@@ -95,7 +95,7 @@ void World::finish() {
         if (!wait([&](std::string* reason) { return converged(reason); }, "E1", bound)) return;
         run_until(queue_.now() + milliseconds(20));
     }
-    if (!converged(&why)) history_.violate("E1", "the ring does not last without faults: %s", why.c_str());
+    if (!converged(&why, milliseconds(50))) history_.violate("E1", "the ring does not last without faults: %s", why.c_str());
     for (const auto& n : nodes_)
         if (n->alive()) collect_events(*n);
 }
@@ -138,7 +138,7 @@ bool World::one_key(std::string* why) {
     return true;
 }
 
-bool World::converged(std::string* why) {
+bool World::converged(std::string* why, Duration ahead) {
     std::vector<NodeId> live;
     for (const auto& n : nodes_)
         if (n->alive()) live.push_back(n->id_);
@@ -160,7 +160,7 @@ bool World::converged(std::string* why) {
                    (n->worker_->drained() ? "" : ", submissions that find no room") + (n->worker_->synchronised() ? "" : ", is not synchronised");
         } else if (!std::ranges::all_of(live, [&](NodeId id) {
                        // One that a pause has all but used up may still end, and the ring is then formed once more.
-                       return id == n->id_ || core.leases().held(id).unbroken(queue_.now() + milliseconds(50));
+                       return id == n->id_ || core.leases().held(id).unbroken(queue_.now() + ahead);
                    })) {
             *why = name + " has not renewed all leases";
         } else if (observer_.announced(n->id_) != core.totem().ring()) {

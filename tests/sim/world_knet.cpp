@@ -108,7 +108,8 @@ bool World::may_blame_a_path(const SimNode& n) {
 }
 
 // libknet looks at its links five times a second, however short T is. So for the two ends of a link, a fault lasts until
-// libknet uses it again. And where packets are duplicated, a measurement that fails is a fault of that link.
+// libknet uses it again, also for long frames. And where packets are duplicated, a measurement that fails is a fault of
+// that link.
 void World::await_libknet() {
     const Instant now = queue_.now();
     bool excepted = false;
@@ -120,7 +121,9 @@ void World::await_libknet() {
         const Instant until = std::min(now + longest_timeout_, latest) + longest_timeout_;
         for (const auto& other : nodes_) {
             if (other == n || !runs(*other) || network_.is_dead(n->id_, other->id_)) continue;
-            if (!list_each_other(*n, *other) || n->knet_->uses_a_link_to(other->id_)) continue;
+            const auto dropped = n->parts_dropped_at_.find(other->id_);
+            const bool drops_parts = dropped != n->parts_dropped_at_.end() && now - dropped->second < longest_timeout_ / 4;
+            if (!list_each_other(*n, *other) || (n->knet_->uses_a_link_to(other->id_) && !drops_parts)) continue;
             for (SimNode* end : {n.get(), other.get()}) end->unlinked_until_ = std::max(end->unlinked_until_, until);
             excepted = true;
         }
@@ -141,6 +144,7 @@ void World::take_packet(SimNode& n, const Packet& packet) {
     n.knet_->on_packet(packet);
     if (n.knet_->mistaken() == mistaken) return;
     ++history_.figures.mistaken;
+    if (packet.parts > 1) n.parts_dropped_at_[packet.from] = queue_.now();
     network_.note_failure(packet.from, n.id_);  // Nobody can tell this loss from one on the path.
 }
 

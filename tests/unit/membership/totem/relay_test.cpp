@@ -35,7 +35,7 @@ protected:
     bool visit(const Relay::Rotation& rotation, std::size_t packets) {
         now = now + 1_ms;
         relay.begin_visit(rotation, now);
-        return relay.takes(packets, false, now);
+        return relay.takes(packets, Relay::When::busy, now);
     }
     // One node floods for so many rotations. A byte takes that long if it is relayed, and if it is copied.
     void flood(unsigned rotations, std::int64_t relayed_ns, std::int64_t copied_ns) {

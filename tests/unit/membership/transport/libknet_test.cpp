@@ -108,7 +108,7 @@ protected:
     }
 
     std::uint16_t port_ = 0;
-    ssize_t largest_ = 65536;  // that the relay passes on
+    ssize_t smallest_ = 1, largest_ = 65536;  // that the relay passes on
 
 private:
     // The kernel chooses the port of the first.
@@ -125,7 +125,7 @@ private:
     void pass_on(const UniqueFd& in, const UniqueFd& out, const char* address) {
         const ssize_t size = recv(in.get(), packet_.data(), packet_.size(), MSG_DONTWAIT);
         const sockaddr_in to = place(address, port_);
-        for (int copy = 0; copy < 2 && size > 0 && size <= largest_; ++copy)
+        for (int copy = 0; copy < 2 && size >= smallest_ && size <= largest_; ++copy)
             sendto(out.get(), packet_.data(), static_cast<std::size_t>(size), 0, reinterpret_cast<const sockaddr*>(&to),
                    sizeof to);
     }
@@ -145,6 +145,46 @@ TEST_F(Libknet, TellsOfADuplicate) {
         send(first.data(), frame.data(), frame.size(), MSG_DONTWAIT);
         return second.notes().look().rejected.duplicate != 0;
     }));
+}
+
+// The simulator's model drops these frames, and Availability has an exception for them. A later libknet loses none.
+TEST_F(Libknet, TakesLongFramesOfARestartedNodeWhenItsNumbersHaveCaughtUp) {
+    constexpr int kOldFrames = 100;
+    constexpr std::size_t kShort = 200, kLong = 3000;
+    const auto sends = [](Handle& from, std::size_t size) {
+        Bytes frame;
+        wire::encode_hold_cancel({.ring = {}}, frame);
+        frame.resize(size);
+        from.send_directly(frame);
+    };
+    Handle second;
+    const auto gets = [&](std::size_t size) {
+        Bytes frame(kLong);
+        return recv(second.data(), frame.data(), frame.size(), MSG_DONTWAIT) == static_cast<ssize_t>(size);
+    };
+    largest_ = 1500;
+    ASSERT_TRUE(open(second, 2, kSecond, kFirstByRelay, 0));
+    {
+        Handle first;
+        ASSERT_TRUE(open(first, 1, kFirst, kSecondByRelay, 0));
+        ASSERT_TRUE(relay_until([&] { return first.reaches(2) && second.reaches(1); }));
+        smallest_ = kShort;  // No ping tells of the numbers.
+        int lost = 0;
+        ASSERT_TRUE(relay_until([&] { return sends(first, kShort / 2), ++lost == kOldFrames; }));
+        sends(first, kShort);
+        ASSERT_TRUE(relay_until([&] { return gets(kShort); }));
+    }
+    smallest_ = 1;
+    Handle first;
+    ASSERT_TRUE(open(first, 1, kFirst, kSecondByRelay, 0));
+    ASSERT_TRUE(relay_until([&] { return first.reaches(2); }));
+    int sent = 0, turns = 0;
+    ASSERT_TRUE(relay_until([&] {
+        if (turns++ % 8 == 0) ++sent, sends(first, kLong);
+        return gets(kLong);
+    }));
+    EXPECT_LE(sent, 4096);
+    std::printf("# libknet has dropped about %d long frames\n", sent - 1);
 }
 
 TEST_F(Libknet, TellsWhoHasAnotherKey) {
