@@ -76,7 +76,8 @@ def night(checks: Checks) -> None:
     checks.that("a repetition skips what is finished", patches() == so_far | {THIRD: 1} and f"# on {SECOND}" in said, (patches(), said))
     does(checks, SECOND, NIGHT)
     checks.that("all are patched and rebooted", all(patches().values()) and not set(boots().values()) & set(before.values()), patches())
-    checks.that("a unit that ran and is not enabled runs again", succeeds(FIRST, "systemctl is-active load"))
+    for node in THREE:
+        checks.that(f"a unit that ran and is not enabled runs again on {node}", succeeds(node, "systemctl is-active load"))
     works(checks, *THREE)
 
 

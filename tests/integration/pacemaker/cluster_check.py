@@ -121,6 +121,12 @@ CASES = {
     "another-own-device-dead": Case({"n3": "survived"}, 1, then=breaks("power2"), **OWN_DEVICES),
     "device-lacks-node": Case({"n3": "attention"}, 1, devices=device("power", "n1 n2")),
     "device-only-on-its-target": Case({"n3": "attention"}, 1, more=place("power", 1, "-INFINITY") + place("power", 2, "-INFINITY")),
+    "device-only-here": Case(
+        {"n1": "attention"}, 1, health="no-fence-device", on=1, more=place("power", 2, "-INFINITY") + place("power", 3, "-INFINITY")
+    ),
+    "device-runs-here": Case({"n1": "accepted"}, 0, on=1, more=place("power", 1)),
+    "device-runs-elsewhere": Case({"n1": "survived"}, 0, on=1, more=place("power", 2)),
+    "level-lacks-node": Case({"n3": "attention"}, 1, devices=device("power", ALL) + device("spare", "n1 n2"), levels=level(1, "spare")),
     "device-stopped": Case({"n3": "attention"}, 1, health="no-fence-device", then=runs(*STOP, "power")),
     "spare-device": Case({"n3": "survived"}, 0, devices=TWO_DEVICES, levels=level(1, "power") + level(2, "spare"), then=breaks("power")),
     "both-devices-needed": Case({"n3": "attention"}, 1, devices=TWO_DEVICES, levels=level(1, "power,spare"), then=breaks("spare")),
@@ -148,7 +154,7 @@ CASES = {
     "sbd": Case({"n3": "survived"}, 0, sbd=True, devices=""),
     "rooms-with-sbd": Case({"room n3, n4": "survived"}, 0, sbd=True, devices="", witness=True, then=FOLLOW, **ROOMS),
 }
-FEW = ("two-networks", "device-given-up", "service-failed", "witness-follows")
+FEW = ("device-only-here", "two-networks", "device-given-up", "service-failed", "witness-follows")
 
 
 def cause(site: Fenced, voter: OutsideVoter | None, row: dict, case: Case, on: bool = True) -> None:

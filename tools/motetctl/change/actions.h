@@ -114,7 +114,7 @@ struct Join {  // stops everything, and puts other configurations and the CIB as
     static Undo undoing(const State& /*before*/) { return {}; }
     void print(Script& script) const;
 };
-struct StopEngine {  // with all that needs it; answers with the other units that have ended so
+struct StopEngine {  // with all that needs it
     bool disables = false;
     void effect(State& state) const;
     static Undo undoing(const State& /*before*/) { return {}; }
@@ -155,9 +155,7 @@ struct StartPacemaker {
     void effect(State& state) const;
     void print(Script& script) const;
 };
-struct StartDependents {  // the enabled units that need the engine, and so have stopped with it
-    Words also = {};      // that are not enabled
-};
+struct StartDependents {};  // the units that need the engine, if they are enabled or have stopped with it
 struct RunCommand {
     std::string text = {};
 };

@@ -53,8 +53,8 @@ Result<std::string> configuration_in(const Cib& cib, const std::string& name) {
         if (copied->second.promotable) return configuration_for(copied->second.id, true);
         return Error{name + " runs on several nodes and has no primary; name a resource that runs on one"};
     }
-    const bool known =
-        std::ranges::contains(cib.groups, name) || std::ranges::contains(cib.primitives, name, &Cib::Primitive::id);
+    const auto is_service = [&](const Cib::Primitive& one) { return one.id == name && one.standard != "stonith"; };
+    const bool known = std::ranges::contains(cib.groups, name) || std::ranges::any_of(cib.primitives, is_service);
     if (!known || name == kServingResource)
         return Error{name + " is no service of Pacemaker; motetctl cluster status lists them"};
     return configuration_for(name, false);

@@ -118,7 +118,6 @@ private:
     Survey now_;
     Plan plan_;
     Files fetched_;
-    std::map<Index, Words> ended_;   // the units that have stopped with an engine
     Words stranded_, moves_;         // by the last prediction
     std::optional<Words> foreseen_;  // all that the plan strands, if Pacemaker could tell that beforehand
     Words flaws_;                    // that the command has not caused, or was allowed to
@@ -305,7 +304,6 @@ Result<std::vector<Reply>> Run::ask(const Step& step) {
         MOTET_ASSERT(survey_[machine].locked && !survey_[machine].stranger(), "an order for a machine of another cluster");
         calls.push_back({survey_[machine].host.value_or(""), order});
         if (auto* const join = std::get_if<act::Join>(&calls.back().action)) join->fetched = fetched_;
-        if (auto* const start = std::get_if<act::StartDependents>(&calls.back().action)) start->also = ended_[machine];
     }
     std::vector<Reply> replies = calls.empty() ? std::vector<Reply>() : agents_.ask(calls, step.doing);
     Words errors;
@@ -511,7 +509,6 @@ Status Run::take(const Step& step) {
     const auto replies = ask(step);
     if (!replies) return replies.error();
     for (std::size_t i = 0; i < replies->size(); ++i) {
-        if (is<act::StopEngine>(step.orders[i].second)) ended_[step.orders[i].first] = (*replies)[i].names;
         if (is<act::Fetch>(step.orders[i].second)) fetched_ = (*replies)[i].files;
         if (const auto* const forget = std::get_if<act::Forget>(&step.orders[i].second); forget != nullptr && i == 0)
             tell_forgotten(forget->nodes, (*replies)[i].names);

@@ -54,12 +54,13 @@ struct Managed {
     std::set<std::string> unclean = {};
     // The nodes of each resource but fence devices, and of its primaries under a name of their own; 0 is a remote node.
     std::map<std::string, std::vector<NodeId>> instances = {};
-    std::set<std::string> disabled = {};  // of those names
-    std::set<std::string> failed = {};    // of those names, on any node
-    std::set<std::string> stopped = {};   // the resources without an instance
-    bool starting = false;                // a node or a Pacemaker has come or gone lately
-    std::set<std::string> given_up = {};  // of the failed: they would run but for that, and Pacemaker tries no more
-    std::set<std::string> devices = {}, failed_devices = {};  // of fencing: those that run, and those that are given up
+    std::set<std::string> disabled = {};          // of those names
+    std::set<std::string> failed = {};            // of those names, on any node
+    std::set<std::string> stopped = {};           // the resources without an instance
+    bool starting = false;                        // a node or a Pacemaker has come or gone lately
+    std::set<std::string> given_up = {};          // of the failed: they would run but for that, and Pacemaker tries no more
+    std::map<std::string, NodeIds> devices = {};  // of fencing: those that run, and where
+    std::set<std::string> failed_devices = {};    // those that are given up
     // What an administrator has chosen.
     bool maintenance = false, fencing_off = false;
     std::set<std::string> unmanaged = {};

@@ -65,7 +65,8 @@ Flaw about_fencing(const Seen& node, const std::string& name) {
                 formatted("{} cannot be fenced, as {} has failed on every node; mend that, and run crm_resource --cleanup",
                           name, joined(own->second.failed))};
     return {Kind::fencing, "no-fence-device",
-            formatted("no device can fence {}, so its resources would not fail over; add it to a fence device", name)};
+            formatted("no device can fence {}, so its resources would not fail over; see motetctl explain no-fence-device",
+                      name)};
 }
 
 }  // namespace

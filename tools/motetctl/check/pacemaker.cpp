@@ -58,8 +58,8 @@ void ask_fencer(const Cib& cib, Pacemaker& out) {
             if (one.lists(name)) able.push_back(one.id);
         if (const std::size_t at = devices.size() + i; at < answers.size())
             if (const Result<Words> listed = tools::read_devices(answers[at].output)) able.append_range(*listed);
-        out.targets[tools::member_id(cib.nodes[i].id)] = {tools::has_watchdog(cib, name),
-                                                          tools::ways_to_fence(cib, name, able)};
+        out.targets[tools::member_id(cib.nodes[i].id)] = {
+            tools::has_watchdog(cib, name), tools::ways_to_fence(cib, name, able), !tools::levels_of(cib, name).empty()};
     }
 }
 
@@ -109,6 +109,7 @@ void ask_pacemaker(const change::Seen& seen, Report& report) {
         pacemaker.now.maintenance = now->maintenance;
         pacemaker.now.fencing_off = tools::is_fencing_off(*cib);
         pacemaker.now.failed_devices = now->failed_devices;
+        pacemaker.now.devices = now->devices;  // only a start that has happened shows that a device answers there
         for (const std::string& name : now->unclean) report.already.push_back(change::about_unclean(name));
         if (!now->given_up.empty()) report.already.push_back(change::about_given_up(*now));
     } else {

@@ -21,11 +21,28 @@ Pacemaker::Device state_of(const std::string& device, const Pacemaker& pacemaker
     return own;
 }
 
+// Pacemaker can ask a device only from the node on which one asks. It has seen it answer another node only if it runs
+// there.
+void note_untried(Row& row, const Pacemaker::Target& target, const Site& site, const Pacemaker& pacemaker,
+                  const Managed& then) {
+    const auto serves_others = [&](const std::string& device) {
+        const auto on = pacemaker.now.devices.find(device);
+        return on != pacemaker.now.devices.end() && on->second != NodeIds{site.self} &&
+               state_of(device, pacemaker, then).works == Known::yes;
+    };
+    if (std::ranges::none_of(target.ways, [&](const Words& way) { return std::ranges::all_of(way, serves_others); }))
+        row.note(Verdict::accepted,
+                 "Its fence device has only been seen to answer this node. Run this on another node too.");
+}
+
 Fencing fencing_of(NodeId node, Row& row, const Site& site, const Pacemaker& pacemaker, const Managed& then) {
     const Pacemaker::Target target = pacemaker.targets.contains(node) ? pacemaker.targets.at(node) : Pacemaker::Target();
     if (target.watchdog) return Fencing::watchdog;
     Known best = Known::no;
-    std::string why = formatted("No device can fence {}. Add it to a fence device.", site.names({node}));
+    std::string why =
+        target.has_levels
+            ? formatted("Each fencing level of {} has a device that cannot fence it. Mend the levels.", site.names({node}))
+            : formatted("No device can fence {}. Add it to a fence device.", site.names({node}));
     for (const Words& way : target.ways) {
         const auto works = [&](const std::string& device) { return state_of(device, pacemaker, then).works; };
         const auto weakest = std::ranges::min_element(way, {}, works);
@@ -35,6 +52,7 @@ Fencing fencing_of(NodeId node, Row& row, const Site& site, const Pacemaker& pac
     }
     if (best != Known::yes) row.note(best == Known::no ? Verdict::attention : Verdict::unknown, why);
     if (best != Known::yes) return best == Known::no ? Fencing::fails : Fencing::unknown;
+    if (node == site.self) note_untried(row, target, site, pacemaker, then);
     if (row.kind == Row::Kind::node || row.worst == Verdict::accepted) return Fencing::works;
     row.note(Verdict::unknown, formatted("Nothing is recovered unless the fence devices still answer without {}. With sbd "
                                          "they need not.",

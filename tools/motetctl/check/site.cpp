@@ -57,16 +57,17 @@ Status add_rooms(Site& site, const change::Settings& settings, const Words& room
     NodeIds named;
     for (const std::string& list : rooms) {
         NodeIds room;
+        const std::size_t before = named.size();
         for (const std::string& word : words_of(list, ',')) {
             const std::optional<change::Node> node = settings.node_called(word);
             if (!node) return Error{word + " is no node of this cluster; motetctl members lists them"};
             if (!named.insert(node->id).second) return Error{word + " is named twice; a node is in one room"};
             if (site.members.contains(node->id)) room.insert(node->id);
         }
+        if (named.size() == before || (rooms.size() == 1 && named.size() == settings.nodes().size()))
+            return Error{"--room takes the nodes of one room out of several, such as alpha,beta"};
         if (!room.empty()) site.rooms.push_back(room);
     }
-    if (!rooms.empty() && (named.empty() || (rooms.size() == 1 && named.size() == settings.nodes().size())))
-        return Error{"--room takes the nodes of one room out of several, such as alpha,beta"};
     if (!rooms.empty() && !site.without(named).empty()) site.rooms.push_back(site.without(named));
     return Done{};
 }
@@ -78,6 +79,7 @@ Result<Site> site_in(const health::Answer& status, const change::Settings& setti
     const auto votes = health::read<status::Quorum>(health::section(status, "quorum"));
     const config::TotemSettings totem = config::derive(settings.snapshot());
     Site site;
+    site.self = ring.node;
     for (const Membership::Member& member : ring.members)
         if (member.state == "joined") site.members[member.id].name = member.name.empty() ? member.address : member.name;
     const Words addresses = settings.node(ring.node).value_or(change::Node()).written;

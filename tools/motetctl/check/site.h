@@ -25,6 +25,7 @@ struct Link {
 };
 
 struct Site {
+    NodeId self = 0;
     std::map<NodeId, Member> members;  // of the ring
     quorum::Threshold threshold;       // as the engine has it now
     quorum::Arbiter arbiter = quorum::Arbiter::none;
@@ -49,6 +50,7 @@ struct Pacemaker {
     struct Target {
         bool watchdog = false;
         std::vector<Words> ways = {};  // any of them will do, and each needs all its devices
+        bool has_levels = false;
     };
 
     std::string unseen;   // why it runs in the ring and cannot be asked here; then the rest means nothing

@@ -37,8 +37,8 @@ namespace {
 using namespace change;
 
 constexpr int kLockTries = 100, kLockPauseMs = 100;  // an interrupted command's agent may still be at its last order
-constexpr const char *kMark = "/change.unfinished", *kFinished = "/night.finished";
-// A night that was given up must not let next month's skip a node.
+constexpr const char *kMark = "/change.unfinished", *kFinished = "/night.finished", *kStoppedUnits = "/units.stopped";
+// A night that was given up must not let next month's skip a node, or start a unit.
 constexpr std::chrono::hours kNightMax{24};
 constexpr std::size_t kOutputLinesShown = 12;
 
@@ -56,11 +56,11 @@ bool lacks_certificates(const Seen& seen) {
            !std::filesystem::exists(kCertificates, ignored);
 }
 
-std::string night_finished_in(const std::string& state_dir) {
+std::string recent_note(const std::string& path) {
     std::error_code missing;
-    const auto written = std::filesystem::last_write_time(state_dir + kFinished, missing);
-    const Result<std::string> night = read_state_file(state_dir + kFinished);
-    return night && !missing && std::filesystem::file_time_type::clock::now() - written < kNightMax ? *night : "";
+    const auto written = std::filesystem::last_write_time(path, missing);
+    const Result<std::string> note = read_state_file(path);
+    return note && !missing && std::filesystem::file_time_type::clock::now() - written < kNightMax ? *note : "";
 }
 
 Status set_state_file(const std::string& path, const std::string& text) {
@@ -128,7 +128,7 @@ private:
     static Status run(const act::StartDevice&, const Seen& seen) { return start_device(Boot::as_before, seen); }
     Status run(const act::StopPacemaker& action, const Seen& seen);
     static Status run(const act::StartPacemaker& action, const Seen& seen);
-    static Status run(const act::StartDependents& action, const Seen& seen);
+    Status run(const act::StartDependents& action, const Seen& seen) const;
     Status run(const act::Retire& action, const Seen& seen);
     static Status run(const act::Purge&, const Seen& seen) { return purge(seen.disk); }
 
@@ -229,7 +229,7 @@ Status Agent::look(Seen& seen) {
         if (key.starts_with("uidgid.") && (!seen.file_changed || (whole && whole->get_or(key, "") == seen.loaded.get(key))))
             for (Settings* settings : {&seen.loaded, &seen.in_force}) settings->set(key, seen.disk.settings->get(key));
     if (const Result<std::string> mark = read_state_file(state_dir_ + kMark)) seen.unfinished = *mark;
-    seen.finished = night_finished_in(state_dir_);
+    seen.finished = recent_note(state_dir_ + kFinished);
     if (const Result<std::string> id = read_file("/proc/sys/kernel/random/boot_id")) seen.boot_id = *id;
     pacemaker::look(seen);
     seen.engine = unit_state(kEngineUnit);
@@ -346,6 +346,12 @@ Status Agent::run(const act::StopEngine& action, const Seen& seen) {
     remember_units(seen);
     for (const auto& [unit, state] : units_)
         if (Status good = action.disables ? systemctl("disable", unit) : Done{}; !good && state.installed) return good;
+    // The command that starts the node may be another one. A full disk must not keep the node from stopping.
+    Words stopped = lines_of(recent_note(state_dir_ + kStoppedUnits));
+    for (const auto& [unit, state] : units_)
+        if (state.active && !state.enabled && is_other_dependent(unit) && !std::ranges::contains(stopped, unit))
+            stopped.push_back(unit);
+    (void)set_state_file(state_dir_ + kStoppedUnits, action.disables ? "" : joined(stopped, "\n"));
     return systemctl("stop", kEngineUnit);
 }
 
@@ -389,19 +395,21 @@ Status Agent::run(const act::StartPacemaker& action, const Seen& seen) {
     return start(kPacemakerUnit, action.boot);
 }
 
-Status Agent::run(const act::StartDependents& action, const Seen&) {
+Status Agent::run(const act::StartDependents&, const Seen&) const {
     // After a boot systemd has not loaded a unit that is not enabled, and does not list it.
     Words units = units_needing_engine();
-    units.append_range(action.also);
+    const Words stopped = lines_of(recent_note(state_dir_ + kStoppedUnits));
+    units.append_range(stopped);
     for (const std::string& unit : units) {
         if (!is_other_dependent(unit)) continue;
         const Unit state = unit_state(unit);
-        if (Status good = (state.enabled || std::ranges::contains(action.also, unit)) && !state.active
+        if (Status good = (state.enabled || (state.installed && std::ranges::contains(stopped, unit))) && !state.active
                               ? systemctl("start", unit)
                               : Done{};
             !good)
             return good;
     }
+    unlink((state_dir_ + kStoppedUnits).c_str());
     return Done{};
 }
 
@@ -421,6 +429,7 @@ Status Agent::run(const act::Undo& action, Reply&) {
             good = systemctl(state.enabled ? "enable" : "disable", unit);
         if (good && state.active) good = systemctl("start", unit);
     }
+    if (good && !units_.empty()) unlink((state_dir_ + kStoppedUnits).c_str());
     units_.clear();
     return good;
 }
@@ -521,8 +530,6 @@ Reply Agent::serve(const Action& action) {
     const Status good =
         needs_lock(action) && !lock_ ? Error{"the command does not hold this node's lock"} : std::visit(carry_out, action);
     if (!good) reply.error = good.error().text;
-    for (const auto& [unit, state] : units_)
-        if (is<act::StopEngine>(action) && state.active && is_other_dependent(unit)) reply.names.push_back(unit);
     return reply;
 }
 

@@ -54,6 +54,8 @@ bool matches(const std::string& pattern, const std::string& text) {
     return found;
 }
 
+}  // namespace
+
 // Pacemaker takes those that name the node, or else those whose pattern fits, or else those of an attribute.
 std::vector<Words> levels_of(const Cib& cib, const std::string& name) {
     const auto node = std::ranges::find(cib.nodes, name, &Cib::Node::name);
@@ -69,8 +71,6 @@ std::vector<Words> levels_of(const Cib& cib, const std::string& name) {
     // Of several that fit it takes any one, so all their devices have to work.
     return {fitting | std::views::values | std::views::join | std::views::join | std::ranges::to<Words>()};
 }
-
-}  // namespace
 
 bool is_fencing_off(const Cib& cib) { return has({"false", "no", "n", "off", "0"}, fencing_option(cib, "enabled")); }
 
@@ -118,9 +118,10 @@ std::vector<FenceDevice> devices_in(const Cib& cib) {
 
 // The fencer of a node knows only the devices that may run there, and a device is often banned from its target. So the CIB
 // is read too. That also spares the devices a question at each look.
-std::map<std::string, change::Fencers> fencers_of(const Words& nodes, const Cib& cib, const std::set<std::string>& failed,
+std::map<std::string, change::Fencers> fencers_of(const Words& nodes, const Cib& cib, const Unfit& unfit,
                                                   std::chrono::seconds limit) {
     const auto until = std::chrono::steady_clock::now() + limit;
+    const std::set<std::string>& failed = unfit.failed;
     const std::vector<FenceDevice> devices = devices_in(cib);
     std::map<std::string, change::Fencers> out;
     if (nodes.empty() || !needs_devices(cib)) return out;
@@ -130,7 +131,9 @@ std::map<std::string, change::Fencers> fencers_of(const Words& nodes, const Cib&
         change::Fencers fencers;
         bool ask = false;
         Words working;
+        const auto is_tied = [&](const std::string& device) { return node == unfit.node && unfit.tied.contains(device); };
         for (const FenceDevice& one : devices) {
+            if (is_tied(one.id)) continue;
             const bool lists = one.lists(node), registered = has(*here, one.id);
             if (lists || one.targets.empty()) (failed.contains(one.id) ? fencers.failed : working).push_back(one.id);
             if (failed.contains(one.id)) continue;
@@ -148,7 +151,8 @@ std::map<std::string, change::Fencers> fencers_of(const Words& nodes, const Cib&
         if (!fencers.certain && (ask || fencers.possible.empty())) {
             const Result<Words> able = ask_fencer("--list=" + node, until);
             if (!able) continue;
-            fencers.certain = std::ranges::any_of(*able, [&](const std::string& one) { return !failed.contains(one); });
+            fencers.certain =
+                std::ranges::any_of(*able, [&](const std::string& one) { return !failed.contains(one) && !is_tied(one); });
         }
         out[node] = fencers;
     }

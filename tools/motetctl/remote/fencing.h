@@ -19,11 +19,20 @@ struct FenceDevice {
     bool lists(const std::string& node) const;
 };
 std::vector<FenceDevice> devices_in(const Cib& cib);
+// The devices of each fencing level of that node.
+std::vector<change::Words> levels_of(const Cib& cib, const std::string& name);
 // Each way to fence that node, with all the devices that it needs. `able`: those that can fence the node.
 std::vector<change::Words> ways_to_fence(const Cib& cib, const std::string& node, const change::Words& able);
 
+// The devices that Pacemaker has given up, and those that cannot fence one node because they may run only there.
+struct Unfit {
+    std::set<std::string> failed;
+    std::string node;
+    std::set<std::string> tied;
+};
+
 // A node is left out if the CIB is complete and the fencer does not answer before `limit` has passed.
-std::map<std::string, change::Fencers> fencers_of(const change::Words& nodes, const Cib& cib,
-                                                  const std::set<std::string>& failed, std::chrono::seconds limit);
+std::map<std::string, change::Fencers> fencers_of(const change::Words& nodes, const Cib& cib, const Unfit& unfit,
+                                                  std::chrono::seconds limit);
 
 }  // namespace motet::ctl::pacemaker

@@ -229,7 +229,7 @@ struct OrderFields : Fields {
                field("hands_over", a.hands_over);
     }
     bool code(act::StartPacemaker& a) { return is("start", "pacemaker") && boot(a.boot); }
-    bool code(act::StartDependents& a) { return is("start", "others") && field("names", a.also); }
+    bool code(act::StartDependents&) { return is("start", "others"); }
     bool code(act::RunCommand& a) { return is("run") && coded("text", a.text); }
     bool code(act::Reboot&) { return is("reboot"); }
     bool code(act::Finish& a) { return is("finish") && coded("text", a.night); }

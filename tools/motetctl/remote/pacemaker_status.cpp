@@ -87,7 +87,7 @@ change::Managed status_in(const ClusterStatus& status, bool managed_only) {
         const bool runs = one.active && !one.failed && !out.unclean.contains(one.node_name);
         // Fence devices are often banned from a node, and fence without running.
         if (one.agent.starts_with("stonith:")) {
-            if (runs) out.devices.insert(id);
+            if (runs) out.devices[id].insert(member_id(one.node_id));
             if (std::ranges::contains(status.failures, id, &ClusterStatus::Failure::resource))
                 out.failed_devices.insert(id);
             continue;
@@ -108,7 +108,7 @@ change::Managed status_in(const ClusterStatus& status, bool managed_only) {
         out.primaries.insert(node);
     }
     for (const auto& running : out.instances) out.stopped.erase(running.first);
-    for (const std::string& running : out.devices) out.failed_devices.erase(running);
+    for (const auto& running : out.devices) out.failed_devices.erase(running.first);
     return out;
 }
 

@@ -57,4 +57,18 @@ void find_given_up(change::Managed& now, std::chrono::seconds limit) {
     now.given_up = suspects;
 }
 
+std::set<std::string> devices_tied_to(NodeId node, const change::Managed& now, std::size_t nodes,
+                                      std::chrono::seconds limit) {
+    std::set<std::string> tied;
+    for (const auto& [device, on] : now.devices)
+        if (on == NodeIds{node}) tied.insert(device);
+    if (tied.empty() || now.maintenance || now.online.size() != nodes || !now.online.contains(node) || !now.standby.empty())
+        return {};
+    const Result<std::string> cib = tool({"cibadmin", "--query"}, limit);
+    const Result<change::Managed> then =
+        outcomes_of({cib ? without_nodes(*cib, {now.online.at(node)}, true) : cib}, limit)[0];
+    std::erase_if(tied, [&](const std::string& device) { return !then || then->devices.contains(device); });
+    return tied;
+}
+
 }  // namespace motet::ctl::pacemaker

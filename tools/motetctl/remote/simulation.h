@@ -12,4 +12,8 @@ std::vector<Result<change::Managed>> outcomes_of(const std::vector<Result<std::s
 // Fills in `given_up`, and leaves in `failed_devices` only those that Pacemaker has given up too.
 void find_given_up(change::Managed& now, std::chrono::seconds limit);
 
+// The fence devices that run on this node, and would run nowhere without it although all others are at work.
+std::set<std::string> devices_tied_to(NodeId node, const change::Managed& now, std::size_t nodes,
+                                      std::chrono::seconds limit);
+
 }  // namespace motet::ctl::pacemaker

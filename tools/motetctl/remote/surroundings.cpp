@@ -98,8 +98,14 @@ void examine_with(const Result<pacemaker::Cib>& read, const Invocation& invocati
     if (!read && !seen.has_cib) return;
     const pacemaker::Cib cib = read ? *read : pacemaker::Cib();
     if (seen.pacemaker.active && seen.pacemaker_tools) observe_pacemaker(cib, invocation, seen, nodes, depth);
-    if (seen.has_cib)
-        seen.fencers = pacemaker::fencers_of(nodes, cib, seen.managed.value_or(change::Managed()).failed_devices, limit);
+    if (!seen.has_cib) return;
+    const change::Managed managed = seen.managed.value_or(change::Managed());
+    pacemaker::Unfit unfit{managed.failed_devices, managed.online.contains(seen.id) ? managed.online.at(seen.id) : "", {}};
+    // An administrator may keep resources off the other nodes on purpose, and their fencers work all the same.
+    const auto rests = [](const pacemaker::Cib::Node& one) { return pacemaker::is_true(one.attributes, "maintenance"); };
+    if (pacemaker::needs_devices(cib) && std::ranges::none_of(cib.nodes, rests))
+        unfit.tied = pacemaker::devices_tied_to(seen.id, managed, seen.loaded.nodes().size(), limit);
+    seen.fencers = pacemaker::fencers_of(nodes, cib, unfit, limit);
 }
 
 }  // namespace
