@@ -155,7 +155,7 @@ TEST_F(Libknet, TakesLongFramesOfARestartedNodeWhenItsNumbersHaveCaughtUp) {
         Bytes frame;
         wire::encode_hold_cancel({.ring = {}}, frame);
         frame.resize(size);
-        from.send_directly(frame);
+        send(from.data(), frame.data(), frame.size(), MSG_DONTWAIT);
     };
     Handle second;
     const auto gets = [&](std::size_t size) {
@@ -174,6 +174,8 @@ TEST_F(Libknet, TakesLongFramesOfARestartedNodeWhenItsNumbersHaveCaughtUp) {
         sends(first, kShort);
         ASSERT_TRUE(relay_until([&] { return gets(kShort); }));
     }
+    int waiting = 20;  // at most, of its last pings
+    ASSERT_TRUE(relay_until([&] { return --waiting == 0; }));
     smallest_ = 1;
     Handle first;
     ASSERT_TRUE(open(first, 1, kFirst, kSecondByRelay, 0));
