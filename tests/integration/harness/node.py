@@ -72,10 +72,11 @@ class Node(abc.ABC):
         """SIGSTOP to all its processes, until resume(). With `clients` to those too, as if the whole machine stood still."""
         self._paused = tree(self.daemon())
         parent = parent_of(self._paused[0])
-        if clients:  # each before the nsenter around it, which would stop again if it found its child stopped
+        if clients:
             self._paused += [pid for client in self._clients if client.poll() is None for pid in reversed(tree(client.pid))]
-        signal_all(self._paused, signal.SIGSTOP)
-        if name_of(parent) == "nsenter":  # it stops with what it has started, and does not continue with it
+        # nsenter stops itself when it finds its child stopped. If we stopped it first, it might do that after resume().
+        signal_all([pid for pid in self._paused if name_of(pid) != "nsenter"], signal.SIGSTOP)
+        if name_of(parent) == "nsenter":  # it does not continue with what it has started
             self._paused.append(parent)
 
     def resume(self) -> None:
