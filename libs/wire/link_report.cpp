@@ -7,7 +7,7 @@
 namespace motet::wire {
 namespace {
 
-enum : std::uint8_t { kQuorate = 1, kAllNeedArbiter = 2, kTie = 4, kWasCutOff = 8 };
+enum : std::uint8_t { kQuorate = 1, kAllNeedArbiter = 2, kTie = 4, kWasCutOff = 8, kStoodStill = 16 };
 enum : std::uint8_t { kByTotem = 1, kClosed = 2, kSuffers = 4, kHoldsCount = 8, kMissesWitness = 16, kDown = 32 };
 constexpr std::size_t kFixedBytes = 33, kTieBytes = 8, kRunBytes = 6;
 
@@ -46,7 +46,7 @@ void write_report(Writer& out, const LinkReport& report) {
     out.u64(report.stamp);
     out.u32(report.age_ms);
     out.u8((content.quorate ? kQuorate : 0) | (content.all_need_arbiter ? kAllNeedArbiter : 0) | (tie ? kTie : 0) |
-           (content.was_cut_off ? kWasCutOff : 0));
+           (content.was_cut_off ? kWasCutOff : 0) | (content.stood_still ? kStoodStill : 0));
     out.u32(content.votes);
     out.u32(content.needed.votes);
     out.u32(content.arbiter_votes);
@@ -66,6 +66,7 @@ Malformed read_report(Reader& in, LinkReport& report) {
     const std::uint8_t flags = in.u8();
     content.quorate = (flags & kQuorate) != 0;
     content.was_cut_off = (flags & kWasCutOff) != 0;
+    content.stood_still = (flags & kStoodStill) != 0;
     content.all_need_arbiter = (flags & kAllNeedArbiter) != 0;
     content.votes = in.u32();
     content.needed.votes = in.u32();

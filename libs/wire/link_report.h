@@ -16,7 +16,8 @@ struct LinkReport {
     struct Content {
         std::uint32_t votes = 1;
         bool quorate = false;
-        bool was_cut_off = false;  // It is quorate, but has lately stood still, or missed most members for a while.
+        bool was_cut_off = false;  // It is quorate, but for a while since its count it has missed most members.
+        bool stood_still = false;  // within the last T
         quorum::Threshold needed;
         std::uint32_t tie_ring = 0;       // as in quorum::Need
         std::uint32_t arbiter_votes = 0;  // 0 if the node does not reach its quorum device or witness

@@ -381,7 +381,8 @@ wire::LinkReport::Content Heartbeats::own_report(Instant now) const {
     const bool reached = witness ? reaches_witness(now) : device_refused_until_ <= now;
     return {.votes = config_.votes,
             .quorate = need_.has_quorum,
-            .was_cut_off = was_cut_off_ || (need_.has_quorum && now < paused_lately_until_),
+            .was_cut_off = was_cut_off_,
+            .stood_still = now < paused_lately_until_,
             .needed = need_.threshold,
             .tie_ring = need_.tie_ring,
             .arbiter_votes = reached ? need_.arbiter_votes : 0,

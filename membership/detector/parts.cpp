@@ -50,15 +50,16 @@ struct Part {
     // The nodes that would be quorate in it: those that were never cut off, those that are quorate now, and
     // all.
     std::size_t healthy = 0, staying = 0, quorate = 0;
+    std::size_t awake = 0;  // of all its nodes, those that have not stood still
     Ring ring;
     Set set;
 
     // No set beats a larger one that contains it, so the search can use this as its bound too.
     bool beats(const Part& other) const {
         const std::size_t size = ring.nodes().size(), other_size = other.ring.nodes().size();
-        return std::forward_as_tuple(healthy, staying, quorate, ring.votes(), size, other.ring.nodes()) >
+        return std::forward_as_tuple(healthy, staying, quorate, ring.votes(), size, awake, other.ring.nodes()) >
                std::forward_as_tuple(other.healthy, other.staying, other.quorate, other.ring.votes(), other_size,
-                                     ring.nodes());
+                                     other.awake, ring.nodes());
     }
 };
 
@@ -93,6 +94,7 @@ private:
         for (std::size_t i = 0; i < nodes_.size(); ++i)
             if (set[i]) part.ring.add(nodes_[i], *reports_[i]);
         for (std::size_t i = 0; i < nodes_.size(); ++i) {
+            part.awake += set[i] && !reports_[i]->stood_still ? 1 : 0;
             if (!set[i] || !part.ring.satisfies(*reports_[i])) continue;
             ++part.quorate;
             part.staying += reports_[i]->quorate ? 1 : 0;

@@ -113,6 +113,11 @@ std::vector<NodeId> Node::in_the_way() const {
     if (!leases_.quorate() || stale_view_.in_vain_for(now_) < config_.timeout()) return {};
     std::vector<NodeId> steady, others;
     for (const NodeId node : totem_.considered()) (heartbeats_.flaps(node, now_) ? others : steady).push_back(node);
+    // A node that has just died does not flap, and is no part of a quorum either.
+    const detector::Peers& peers = heartbeats_.peers();
+    std::erase_if(steady, [&](NodeId node) {
+        return peers.contains(node) && peers.at(node).heartbeats && !peers.at(node).link.usable();
+    });
     return leases_.may_be_quorum(steady) ? others : std::vector<NodeId>();
 }
 

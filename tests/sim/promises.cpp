@@ -27,6 +27,9 @@ void Promises::notified(NodeId node, Notice notice, Instant now) {
         if (!among(notice.members, id) && nodes_[id].excluded_by.seq < notice.ring.seq)
             nodes_[id].excluded_by = notice.ring;
     for (const NodeId id : notice.members) nodes_[id].was_in |= notice.quorate;
+    // An outage has put it out also where one node has stayed quorate through it, by the vote of a device.
+    if (!notice.quorate && notice.members.size() == 1 && now < steady_from_ - plan_.timeout() * 3 / 2)
+        nodes_[node].was_in = false;
     nodes_[node].notice = std::move(notice);
     if (std::ranges::none_of(nodes_, [](const Node& each) { return each.notice.quorate; }))
         for (Node& each : nodes_) each.was_in = false;
