@@ -26,7 +26,7 @@ LOOKS = re.compile(
     r"motetctl (health|status|cluster (status|check)|quorum|links|why|members)|crm_mon|crm_resource .*--locate|"
     r"stonith_admin --(list|history)|corosync-quorumtool -s|systemctl status|cat |tail |grep |for .* grep "
 )
-FAILS = re.compile(r"Nothing was changed|The change is not finished|Not ready for Corosync")
+FAILS = re.compile(r"Nothing was changed(?! \(--dry-run)|The change is not finished|Not ready for Corosync")
 CLOSED = """nft add table inet filter
 nft add chain inet filter input '{ type filter hook input priority 0; }'
 nft add rule inet filter input meta l4proto udp drop"""

@@ -233,6 +233,20 @@ Result<std::string> without_failures(std::string_view xml) {
     return text_of(document);
 }
 
+Result<std::string> with_only_locations(std::string_view xml) {
+    const Result<Document> document = parse_xml(xml, "cib");
+    if (!document) return document.error();
+    constexpr std::array<std::string_view, 6> kSwitches{"standby",    "maintenance",        "maintenance-mode",
+                                                        "is-managed", "stop-all-resources", "placement-strategy"};
+    Elements others = descendants(root_of(document));
+    std::erase_if(others, [&](Element one) {
+        if (is_named(one, "nvpair")) return !std::ranges::contains(kSwitches, property(one, "name"));
+        return !is_named(one, "rsc_colocation") && !is_named(one, "rsc_order") && !is_named(one, "rsc_ticket");
+    });
+    erase(others);
+    return text_of(document);
+}
+
 // crm_simulate's own --node-down is an orderly stop, and its --node-fail leaves the node in the ring.
 Result<std::string> without_nodes(std::string_view xml, const std::vector<std::string>& names, bool quorate) {
     const Result<Document> document = parse_xml(xml, "cib");

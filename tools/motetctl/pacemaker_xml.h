@@ -86,6 +86,8 @@ Result<Cib> read_cib(std::string_view xml);
 Result<std::string> without_failures(std::string_view xml);
 // That CIB as the coordinator has it when these nodes have fallen silent.
 Result<std::string> without_nodes(std::string_view xml, const std::vector<std::string>& names, bool quorate);
+// That CIB without all that keeps a resource off a node but constraints of location, as only those bind a node's fencer.
+Result<std::string> with_only_locations(std::string_view xml);
 // From crm_mon or crm_simulate. Of a simulation, it is the status before the transition.
 Result<ClusterStatus> read_status(std::string_view xml);
 Result<OperationHistory> read_operations(std::string_view xml);

@@ -96,13 +96,19 @@ def level(index: int, devices: str) -> str:
     return f'<fencing-level id="level-{index}" target-pattern="n.*" index="{index}" devices="{devices}"/>'
 
 
+def only_on_n1(resource: str) -> str:
+    return place(resource, 2, "-INFINITY") + place(resource, 3, "-INFINITY")
+
+
 OWN_DEVICES = {
     "devices": "".join(device(f"power{n}", f"n{n}") for n in (1, 2, 3)),
     "more": "".join(place(f"power{n}", n, "-INFINITY") for n in (1, 2, 3)),
 }
 TWO_DEVICES = device("power", ALL) + device("spare", ALL)
+CLONED_DEVICE = f'<clone id="all">{device("power", ALL)}</clone>'
 FOLLOW = runs("motetctl", "witness", "follow", "web")
 STOP = ("crm_resource", "--meta", "--set-parameter=target-role", "--parameter-value=Stopped", "--resource")
+UNMANAGE = ("crm_resource", "--meta", "--set-parameter=is-managed", "--parameter-value=false", "--resource")
 BAN = ("crm_resource", "--ban", "--resource=web")
 ROOMS = {"nodes": 4, "rooms": ("n1,n2",)}
 DATABASE = {"services": service("web") + database("db"), "more": place("db-clone", 3, role="Promoted")}
@@ -121,8 +127,19 @@ CASES = {
     "another-own-device-dead": Case({"n3": "survived"}, 1, then=breaks("power2"), **OWN_DEVICES),
     "device-lacks-node": Case({"n3": "attention"}, 1, devices=device("power", "n1 n2")),
     "device-only-on-its-target": Case({"n3": "attention"}, 1, more=place("power", 1, "-INFINITY") + place("power", 2, "-INFINITY")),
-    "device-only-here": Case(
-        {"n1": "attention"}, 1, health="no-fence-device", on=1, more=place("power", 2, "-INFINITY") + place("power", 3, "-INFINITY")
+    "device-only-here": Case({"n1": "attention"}, 1, health="no-fence-device", on=1, more=only_on_n1("power")),
+    "cloned-device-only-here": Case(
+        {"n1": "attention"}, 1, health="no-fence-device", on=1, devices=CLONED_DEVICE, more=only_on_n1("all")
+    ),
+    "device-only-here-in-standby": Case({"n1": "attention"}, 1, health="no-fence-device", on=1, more=only_on_n1("power"), then=standby(3)),
+    "device-unmanaged": Case({"n1": "accepted"}, 0, on=1, more=place("power", 1), then=runs(*UNMANAGE, "power")),
+    "map-lacks-a-port": Case({"n3": "attention"}, 1, devices=device("power", "n1:n1;n2:n2;n3").replace("host_list", "host_map")),
+    "level-of-an-attribute": Case(
+        {"n3": "attention"},
+        1,
+        devices=device("power", ALL) + device("spare", "n1 n2"),
+        levels='<fencing-level id="level" target-attribute="rack" target-value="row 1" index="1" devices="spare"/>',
+        then=runs("crm_attribute", "--type=nodes", "--node=n3", "--name=rack", "--update=row 1"),
     ),
     "device-runs-here": Case({"n1": "accepted"}, 0, on=1, more=place("power", 1)),
     "device-runs-elsewhere": Case({"n1": "survived"}, 0, on=1, more=place("power", 2)),

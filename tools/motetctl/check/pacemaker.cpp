@@ -1,5 +1,6 @@
 // Pacemaker's scheduler says where the services would run, and its fencer which devices answer.
 #include <future>
+#include <ranges>
 
 #include "tools/motetctl/change/soundness.h"
 #include "tools/motetctl/check/look.h"
@@ -76,6 +77,20 @@ std::vector<Result<std::string>> cibs_for(const std::vector<Row>& rows, const st
     return cibs;
 }
 
+// A fencer also uses a device that does not run, as in a standby, unless a constraint bans it from that node.
+void add_usable_devices(std::vector<Result<Managed>>& outcomes, const std::vector<Result<std::string>>& cibs,
+                        std::size_t devices) {
+    std::vector<Result<std::string>> freed;
+    std::vector<Managed*> lacking;
+    for (std::size_t i = 1; i < outcomes.size(); ++i) {
+        if (!outcomes[i] || outcomes[i]->devices.size() >= devices) continue;
+        lacking.push_back(&*outcomes[i]);
+        freed.push_back(tools::with_only_locations(*cibs[i]));
+    }
+    for (auto [then, without] : std::views::zip(lacking, tools::outcomes_of(freed, kSchedulerLimit)))
+        if (without) then->devices.merge(without->devices);
+}
+
 Result<Managed> status_now(const change::Seen& seen) {
     if (!seen.pacemaker_tools) return Error{"its tools are not installed here"};
     if (!seen.controllers.contains(seen.id)) return Error{"it does not run on this node"};
@@ -98,7 +113,9 @@ void ask_pacemaker(const change::Seen& seen, Report& report) {
     if (cib) {
         auto fencer =
             std::async(std::launch::async, [&] { tools::is_fencing_off(*cib) ? void() : ask_fencer(*cib, pacemaker); });
-        outcomes = tools::outcomes_of(cibs_for(report.rows, *xml, *cib), kSchedulerLimit);
+        const std::vector<Result<std::string>> cibs = cibs_for(report.rows, *xml, *cib);
+        outcomes = tools::outcomes_of(cibs, kSchedulerLimit);
+        add_usable_devices(outcomes, cibs, tools::devices_in(*cib).size());
         now->maintenance = tools::is_true(cib->options, "maintenance-mode");
         tools::find_given_up(*now, kSchedulerLimit);
         fencer.get();

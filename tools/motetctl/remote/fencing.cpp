@@ -19,13 +19,16 @@ bool has(const Words& words, const std::string& word) {
     return std::ranges::any_of(words, [&](const std::string& one) { return strcasecmp(one.c_str(), word.c_str()) == 0; });
 }
 
-// The items of all values of these names; of "node:port" the node.
+// The items of all values of these names. Of a map they are the nodes that have a port.
 Words values_of(const Pairs& pairs, const Words& names) {
     Words out;
     for (auto [name, value] : pairs) {
         std::ranges::replace_if(value, [](char c) { return c == ',' || c == ';'; }, ' ');
         std::istringstream items(has(names, name) ? value : "");
-        for (std::string item; items >> item;) out.push_back(item.substr(0, item.find_first_of(":=")));
+        for (std::string item; items >> item;) {
+            const std::size_t port = item.find_first_of(":=");
+            if (name != "pcmk_host_map" || port < item.size() - 1) out.push_back(item.substr(0, port));
+        }
     }
     return out;
 }
@@ -42,8 +45,10 @@ Result<Words> ask_fencer(const std::string& option, std::chrono::steady_clock::t
     const auto left = std::chrono::ceil<std::chrono::seconds>(until - std::chrono::steady_clock::now());
     const Result<std::string> xml = tool({"stonith_admin", option, "--output-as=xml"}, left);
     if (!xml) return xml.error();
-    const Result<Words> devices = read_devices(*xml);
-    return devices ? *devices : Words();
+    Result<Words> devices = read_devices(*xml);
+    if (!devices) return Words();
+    for (std::string& id : *devices) id = id.substr(0, id.find(':'));  // The instance of a clone has a number.
+    return devices;
 }
 
 bool matches(const std::string& pattern, const std::string& text) {
@@ -63,7 +68,10 @@ std::vector<Words> levels_of(const Cib& cib, const std::string& name) {
     for (const Cib::Level& level : cib.levels) {
         if (has({level.target}, name)) kinds[0][name].push_back(level.devices);
         if (!level.pattern.empty() && matches(level.pattern, name)) kinds[1][level.pattern].push_back(level.devices);
-        if (node != cib.nodes.end() && has(values_of(node->attributes, {level.attribute}), level.value))
+        const auto is_target = [&](const auto& pair) {
+            return pair.first == level.attribute && has({pair.second}, level.value);
+        };
+        if (node != cib.nodes.end() && std::ranges::any_of(node->attributes, is_target))
             kinds[2][level.attribute].push_back(level.devices);
     }
     const auto& fitting = !kinds[0].empty() ? kinds[0] : !kinds[1].empty() ? kinds[1] : kinds[2];

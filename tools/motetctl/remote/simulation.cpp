@@ -62,9 +62,9 @@ std::set<std::string> devices_tied_to(NodeId node, const change::Managed& now, s
     std::set<std::string> tied;
     for (const auto& [device, on] : now.devices)
         if (on == NodeIds{node}) tied.insert(device);
-    if (tied.empty() || now.maintenance || now.online.size() != nodes || !now.online.contains(node) || !now.standby.empty())
-        return {};
-    const Result<std::string> cib = tool({"cibadmin", "--query"}, limit);
+    if (tied.empty() || now.online.size() != nodes || !now.online.contains(node)) return {};
+    Result<std::string> cib = tool({"cibadmin", "--query"}, limit);
+    if (cib) cib = with_only_locations(*cib);
     const Result<change::Managed> then =
         outcomes_of({cib ? without_nodes(*cib, {now.online.at(node)}, true) : cib}, limit)[0];
     std::erase_if(tied, [&](const std::string& device) { return !then || then->devices.contains(device); });

@@ -12,7 +12,7 @@ std::vector<Result<change::Managed>> outcomes_of(const std::vector<Result<std::s
 // Fills in `given_up`, and leaves in `failed_devices` only those that Pacemaker has given up too.
 void find_given_up(change::Managed& now, std::chrono::seconds limit);
 
-// The fence devices that run on this node, and would run nowhere without it although all others are at work.
+// The fence devices that run on this node, and may run on no other although all are online.
 std::set<std::string> devices_tied_to(NodeId node, const change::Managed& now, std::size_t nodes,
                                       std::chrono::seconds limit);
 

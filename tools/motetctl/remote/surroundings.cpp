@@ -101,9 +101,7 @@ void examine_with(const Result<pacemaker::Cib>& read, const Invocation& invocati
     if (!seen.has_cib) return;
     const change::Managed managed = seen.managed.value_or(change::Managed());
     pacemaker::Unfit unfit{managed.failed_devices, managed.online.contains(seen.id) ? managed.online.at(seen.id) : "", {}};
-    // An administrator may keep resources off the other nodes on purpose, and their fencers work all the same.
-    const auto rests = [](const pacemaker::Cib::Node& one) { return pacemaker::is_true(one.attributes, "maintenance"); };
-    if (pacemaker::needs_devices(cib) && std::ranges::none_of(cib.nodes, rests))
+    if (pacemaker::needs_devices(cib))
         unfit.tied = pacemaker::devices_tied_to(seen.id, managed, seen.loaded.nodes().size(), limit);
     seen.fencers = pacemaker::fencers_of(nodes, cib, unfit, limit);
 }
