@@ -193,6 +193,20 @@ std::map<std::string, Cib::Copied> copied_in(Element resources, PairReader& pair
     return out;
 }
 
+std::vector<std::string> ticketed_in(Element configuration) {
+    std::vector<std::string> ids;
+    for (const Element ticket : children(first_child(configuration, "constraints"), "rsc_ticket")) {
+        ids.push_back(property(ticket, "rsc"));
+        for (const Element one : descendants(ticket, "resource_ref")) ids.push_back(property(one, "id"));
+    }
+    // A group or clone comes before its members.
+    for (const Element one : descendants(first_child(configuration, "resources")))
+        if ((is_named(one, "primitive") || is_named(one, "group")) && !is_named(one->parent, "resources") &&
+            std::ranges::contains(ids, property(one->parent, "id")))
+            ids.push_back(property(one, "id"));
+    return ids;
+}
+
 ClusterStatus::Resource resource_in(Element element) {
     const auto is = [&](const char* state) { return property(element, state) == "true"; };
     Element bundle = element;
@@ -238,10 +252,15 @@ Result<std::string> with_only_locations(std::string_view xml) {
     if (!document) return document.error();
     constexpr std::array<std::string_view, 6> kSwitches{"standby",    "maintenance",        "maintenance-mode",
                                                         "is-managed", "stop-all-resources", "placement-strategy"};
+    const Elements rules = descendants(root_of(document), "expression");
+    const auto is_switch = [&](const std::string& name) {
+        const auto reads = [&](Element rule) { return property(rule, "attribute") == name; };
+        return std::ranges::contains(kSwitches, name) && std::ranges::none_of(rules, reads);
+    };
     Elements others = descendants(root_of(document));
     std::erase_if(others, [&](Element one) {
-        if (is_named(one, "nvpair")) return !std::ranges::contains(kSwitches, property(one, "name"));
-        return !is_named(one, "rsc_colocation") && !is_named(one, "rsc_order") && !is_named(one, "rsc_ticket");
+        if (is_named(one, "nvpair")) return !is_switch(property(one, "name"));
+        return !is_named(one, "rsc_colocation") && !is_named(one, "rsc_order");
     });
     erase(others);
     return text_of(document);
@@ -286,6 +305,7 @@ Result<Cib> read_cib(std::string_view xml) {
     for (const Element one : children(resources, "bundle")) out.bundles.push_back(property(one, "id"));
     for (const Element one : descendants(resources, "group")) out.groups.push_back(property(one, "id"));
     out.copied = copied_in(resources, pairs);
+    out.ticketed = ticketed_in(configuration);
     for (const Element one : children(first_child(configuration, "fencing-topology"), "fencing-level"))
         out.levels.push_back({property(one, "target"), property(one, "target-pattern"), property(one, "target-attribute"),
                               property(one, "target-value"), words_of(property(one, "devices"), ',')});

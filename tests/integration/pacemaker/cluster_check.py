@@ -141,6 +141,9 @@ CASES = {
         levels='<fencing-level id="level" target-attribute="rack" target-value="row 1" index="1" devices="spare"/>',
         then=runs("crm_attribute", "--type=nodes", "--node=n3", "--name=rack", "--update=row 1"),
     ),
+    "device-needs-a-ticket": Case(
+        {"n3": "attention"}, 1, health="no-fence-device", more='<rsc_ticket id="site" rsc="power" ticket="A" loss-policy="stop"/>'
+    ),
     "device-runs-here": Case({"n1": "accepted"}, 0, on=1, more=place("power", 1)),
     "device-runs-elsewhere": Case({"n1": "survived"}, 0, on=1, more=place("power", 2)),
     "level-lacks-node": Case({"n3": "attention"}, 1, devices=device("power", ALL) + device("spare", "n1 n2"), levels=level(1, "spare")),

@@ -116,6 +116,8 @@ std::vector<FenceDevice> devices_in(const Cib& cib) {
     std::vector<FenceDevice> out;
     for (const Cib::Primitive& one : cib.primitives) {
         if (one.standard != "stonith" || has(values_of(one.attributes, {"target-role"}), "stopped")) continue;
+        // No fencer takes such a device, even if the ticket is granted.
+        if (std::ranges::contains(cib.ticketed, one.id)) continue;
         const Words check = values_of(one.attributes, {"pcmk_host_check"});
         const bool listed = check.empty() || has(check, "static-list");
         const Words targets = listed ? values_of(one.attributes, {"pcmk_host_list", "pcmk_host_map"}) : Words();
