@@ -8,8 +8,7 @@
 //
 // Without arguments: three changes. --deep: four. Exit status 1: a promise is broken; the way there is printed.
 #include <array>
-#include <optional>
-#include <print>
+#include <cstdio>
 #include <string_view>
 #include <vector>
 
@@ -107,7 +106,7 @@ public:
         ++histories_;
         return true;
     }
-    std::uint64_t histories() const { return histories_; }
+    std::size_t histories() const { return histories_; }
 
 private:
     static World changed(World world, const Change& change) {
@@ -119,16 +118,16 @@ private:
         return world;
     }
     bool tell(const World& world, int tick, const char* broken) const {
-        std::println("not ok - at tick {} {}; node {} is preferred", tick, broken, world.preferred);
-        for (const Node& node : world.nodes) std::println("  node {} notices the split at {}", node.id, node.notices);
+        std::printf("not ok - at tick %d %s; node %u is preferred\n", tick, broken, world.preferred);
+        for (const Node& node : world.nodes) std::printf("  node %u notices the split at %d\n", node.id, node.notices);
         for (const Change& change : way_)
-            std::println("  at {} the {} of node {} changes", change.tick, change.of_line ? "line" : "claim",
-                         world.nodes.at(change.node).id);
+            std::printf("  at %d the %s of node %u changes\n", change.tick, change.of_line ? "line" : "claim",
+                        world.nodes.at(change.node).id);
         return false;
     }
 
     std::vector<Change> way_;
-    std::uint64_t histories_ = 0;
+    std::size_t histories_ = 0;
 };
 
 }  // namespace
@@ -139,5 +138,5 @@ int main(int argc, char** argv) {
     for (const NodeId preferred : {1U, 2U})
         for (const auto& [first, second] : {std::pair(2, 2), {2, 4}, {4, 2}})
             if (!search.holds({preferred, {{{1, kSplit + first}, {2, kSplit + second}}}}, 1, 0, changes)) return 1;
-    std::println("ok - {} histories with up to {} changes", search.histories(), changes);
+    std::printf("ok - %zu histories with up to %d changes\n", search.histories(), changes);
 }
