@@ -164,7 +164,7 @@ CASES = {
     "two-node": Case({"n2": "survived"}, 0, nodes=2, quorum="two_node: 1\n"),
     "witness": Case({"witness": "survived", "n2": "survived"}, 0, nodes=2, witness=True),
     "witness-split": Case({PAIR_LINE: "accepted"}, 0, nodes=2, witness=True),
-    "witness-follows": Case({PAIR_LINE: "survived"}, 0, nodes=2, witness=True, then=FOLLOW),
+    "witness-follows": Case({PAIR_LINE: "survived"}, 0, nodes=2, witness=True, more=place("power", 2), then=FOLLOW),
     "witness-follows-a-dead-node": Case({"n2": "survived"}, 0, nodes=2, witness=True, then=FOLLOW),
     "witness-missed": Case({"n1": "attention"}, 1, nodes=2, witness=True, on=1, then=misses_witness),
     "rooms-without-tie-breaker": Case({"room n3, n4": "attention"}, 1, **ROOMS),
