@@ -83,7 +83,6 @@ void World::survey() {
     const Duration since = queue_.now() - std::exchange(surveyed_at_, queue_.now());
     judge_departures(since);
     await_libknet();
-    note_waits_for_witness();
     count_truth(since);
 }
 

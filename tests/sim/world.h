@@ -242,7 +242,6 @@ private:
     void schedule_knet(SimNode& n);
     bool may_blame_a_path(const SimNode& n);
     void await_libknet();
-    void note_waits_for_witness();
     void count_truth(Duration since_last);
     bool shows_all_links(std::string* why);
 
@@ -296,7 +295,6 @@ private:
     Instant reloaded_at_{};
     std::vector<File> ever_in_force_;
     std::vector<NodeId> quorate_before_;
-    Instant witness_awaited_since_ = kNever, may_grow_until_{};
     Instant last_step_at_{}, changed_at_{}, first_changed_at_ = kNever, put_off_until_{};
     Instant surveyed_at_{}, calm_from_{}, availability_due_ = kNever;
     bool over_ = false;      // the run is broken off

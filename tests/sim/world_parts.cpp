@@ -50,16 +50,6 @@ std::vector<NodeId> World::sound_nodes(Instant due) {
     return plan_.files.empty() && running.size() <= kTriedMax ? running : std::vector<NodeId>();
 }
 
-// The half that loses learns that only at the end of its wait, and its nodes may then join the other.
-void World::note_waits_for_witness() {
-    const Instant now = queue_.now();
-    const bool awaited = plan_.witness_us != 0 && std::ranges::any_of(nodes_, [&](const auto& n) {
-                             return runs(*n) && n->node_->wait(now).reason == node::Wait::For::witness;
-                         });
-    witness_awaited_since_ = awaited ? std::min(witness_awaited_since_, now) : kNever;
-    if (witness_awaited_since_ < now - plan_.timeout() / 2) may_grow_until_ = now + plan_.timeout();
-}
-
 void World::judge_progress(Instant due) {
     const std::vector<NodeId> running = sound_nodes(due);
     std::vector<unsigned> reached(running.size());
@@ -117,7 +107,6 @@ void World::judge_progress(Instant due) {
     else if (kept < *most)
         history_.violate("Progress", "at %lld ms the quorate ring has kept %td members, and could have kept %td", ms, kept,
                          *most);
-    if (due < may_grow_until_) return void(availability_due_ = may_grow_until_);
     const auto has_dead_link = [&](NodeId from) {
         return std::ranges::any_of(quorate, [&](NodeId to) { return from != to && network_.is_dead(from, to); });
     };
