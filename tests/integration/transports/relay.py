@@ -40,7 +40,13 @@ def bad_hop(checks: Checks, transport: str, hop: str) -> None:
         checks.watch()
         ring, pauses = cluster.node(1).ring(), total(cluster, "relay_pauses")
         lose(cluster, [HOPS[hop]])
-        wait_for("the relay to give way", lambda: total(cluster, "relay_pauses") > pauses, 30)
+
+        def has_adapted() -> bool:
+            """Whichever notices the narrow path first cures it."""
+            fits = hop == "narrow" and 0 < cluster.node(2).links()[3, 0]["mtu"] < HOPS[hop].longer_than
+            return fits or total(cluster, "relay_pauses") > pauses
+
+        wait_for("the relay to give way, or smaller packets", has_adapted, 30)
         wait_flowing(members)
         check_traffic(checks, name, [member.finish(stop=True) for member in members])
         checks.steady(f"{name}: the ring is the same", cluster.node(1).ring() == ring, cluster.log_tails())
