@@ -94,6 +94,24 @@ void erase(const Elements& elements) {
     for (const Element one : std::views::reverse(elements)) xmlUnlinkNode(writable(one)), xmlFreeNode(writable(one));
 }
 
+Element add_child(Element parent, const char* name, const std::string& id) {
+    const Element child = xmlNewChild(writable(parent), nullptr, reinterpret_cast<const xmlChar*>(name), nullptr);
+    set_property(child, "id", id);
+    return child;
+}
+
+// Its members no longer follow each other.
+void loosen(Element group) {
+    const std::string id = "motet-loose-" + property(group, "id");
+    const Element set = add_child(group, "meta_attributes", id);
+    set_property(set, "score", "INFINITY");
+    for (const char* name : {"ordered", "collocated"}) {
+        const Element pair = add_child(set, "nvpair", formatted("{}-{}", id, name));
+        set_property(pair, "name", name);
+        set_property(pair, "value", "false");
+    }
+}
+
 std::string text_of(const Result<Document>& document) {
     xmlChar* text = nullptr;
     int size = 0;
@@ -156,6 +174,13 @@ private:
     std::size_t bytes_ = 0;
 };
 
+void inherit(Pairs& own, Element from, PairReader& pairs, PairReader::Rules rules = PairReader::Rules::may_hold) {
+    Pairs inherited;
+    pairs.add(inherited, from, rules);
+    std::erase_if(inherited, [&](const auto& pair) { return own.contains(pair.first); });
+    own.merge(inherited);
+}
+
 std::vector<Cib::Primitive> primitives_in(Element resources, PairReader& pairs) {
     std::map<std::string, Element> templates;
     for (const Element one : children(resources, "template")) templates.emplace(property(one, "id"), one);
@@ -168,10 +193,14 @@ std::vector<Cib::Primitive> primitives_in(Element resources, PairReader& pairs) 
             property(one, "id"), property(agent, "class"), property(agent, "provider"), property(agent, "type"), {}};
         primitive.monitored = is_monitored(one) || is_monitored(agent);
         pairs.add(primitive.attributes, one);
-        Pairs inherited;
-        if (agent != one) pairs.add(inherited, agent);
-        std::erase_if(inherited, [&](const auto& pair) { return primitive.attributes.contains(pair.first); });
-        primitive.attributes.merge(inherited);
+        if (agent != one) inherit(primitive.attributes, agent, pairs);
+        if (is_named(one->parent, "group")) primitive.group = property(one->parent, "id");
+        if (primitive.standard == "stonith") {
+            for (Element around = one->parent; around != resources; around = around->parent)
+                inherit(primitive.attributes, around, pairs);
+            inherit(primitive.attributes, first_child(resources->parent, "rsc_defaults"), pairs,
+                    PairReader::Rules::do_not_hold);
+        }
         out.push_back(std::move(primitive));
     }
     return out;
@@ -263,6 +292,7 @@ Result<std::string> with_only_locations(std::string_view xml) {
         return !is_named(one, "rsc_colocation") && !is_named(one, "rsc_order");
     });
     erase(others);
+    for (const Element group : descendants(root_of(document), "group")) loosen(group);
     return text_of(document);
 }
 
@@ -303,7 +333,6 @@ Result<Cib> read_cib(std::string_view xml) {
     }
     out.primitives = primitives_in(resources, pairs);
     for (const Element one : children(resources, "bundle")) out.bundles.push_back(property(one, "id"));
-    for (const Element one : descendants(resources, "group")) out.groups.push_back(property(one, "id"));
     out.copied = copied_in(resources, pairs);
     out.ticketed = ticketed_in(configuration);
     for (const Element one : children(first_child(configuration, "fencing-topology"), "fencing-level"))
@@ -367,7 +396,10 @@ Result<std::vector<std::string>> read_devices(std::string_view xml) {
     const Result<Document> document = parse_xml(xml, kToolResult);
     if (!document) return document.error();
     std::vector<std::string> out;
-    for (const Element one : descendants(root_of(document), "item")) out.push_back(take_text(xmlNodeGetContent(one)));
+    for (const Element one : descendants(root_of(document), "item")) {
+        const std::string id = take_text(xmlNodeGetContent(one));
+        out.push_back(id.substr(0, id.find(':')));  // The instance of a clone has a number.
+    }
     return out;
 }
 

@@ -21,11 +21,12 @@ struct Cib {
         std::string id, name;
         Pairs attributes;
     };
-    // It includes what its template defines.
+    // It includes what its template defines. A fence device also has what it inherits from its group, clone and defaults.
     struct Primitive {
         std::string id, standard, provider, type;
         Pairs attributes;        // parameters and meta attributes
         bool monitored = false;  // again and again
+        std::string group = {};
     };
     // The clone or bundle around a resource.
     struct Copied {
@@ -44,7 +45,7 @@ struct Cib {
     Pairs options;  // without those under a rule, which may not hold when it matters
     std::vector<Node> nodes;
     std::vector<Primitive> primitives;
-    std::vector<std::string> bundles, groups;
+    std::vector<std::string> bundles;
     std::map<std::string, Copied> copied;  // by their own ids, and by all within them
     std::vector<Level> levels;
     std::vector<std::string> ticketed;  // the resources that depend on a ticket

@@ -17,7 +17,7 @@ from collections.abc import Callable
 sys.path[0] += "/.."
 from harness import Checks, Cluster, has_knet, need_namespaces, skip, wait_for
 from harness.cases import side_by_side
-from harness.fenced import Fenced, database, device, place, service
+from harness.fenced import Fenced, database, device, pairs, place, service
 from harness.losses import Loss, lose
 from harness.outside_voter import SECTION, OutsideVoter, set_quorum
 from harness.pacemaker import need_pacemaker
@@ -106,6 +106,8 @@ OWN_DEVICES = {
 }
 TWO_DEVICES = device("power", ALL) + device("spare", ALL)
 CLONED_DEVICE = f'<clone id="all">{device("power", ALL)}</clone>'
+UNIQUE = pairs("meta_attributes", "all", {"globally-unique": "true"})
+GROUPED_DEVICE = f'<group id="all">{service("first")}{device("power", ALL)}</group>'
 FOLLOW = runs("motetctl", "witness", "follow", "web")
 STOP = ("crm_resource", "--meta", "--set-parameter=target-role", "--parameter-value=Stopped", "--resource")
 UNMANAGE = ("crm_resource", "--meta", "--set-parameter=is-managed", "--parameter-value=false", "--resource")
@@ -148,6 +150,20 @@ CASES = {
     "device-runs-elsewhere": Case({"n1": "survived"}, 0, on=1, more=place("power", 2)),
     "level-lacks-node": Case({"n3": "attention"}, 1, devices=device("power", ALL) + device("spare", "n1 n2"), levels=level(1, "spare")),
     "device-stopped": Case({"n3": "attention"}, 1, health="no-fence-device", then=runs(*STOP, "power")),
+    "device-clone-stopped": Case({"n3": "attention"}, 1, health="no-fence-device", devices=CLONED_DEVICE, then=runs(*STOP, "all")),
+    "device-group-stopped": Case({"n3": "attention"}, 1, health="no-fence-device", devices=GROUPED_DEVICE, then=runs(*STOP, "all")),
+    "device-behind-stopped-member": Case({"n3": "survived"}, 0, devices=GROUPED_DEVICE, then=runs(*STOP, "first")),
+    "device-behind-pinned-member": Case({"n1": "attention"}, 1, on=1, devices=GROUPED_DEVICE, more=only_on_n1("first")),
+    "unique-device-asked": Case({"n3": "survived"}, 0, devices=f'<clone id="all">{device("power")}{UNIQUE}</clone>'),
+    "device-bound-by-standby": Case(
+        {"n1": "attention"},
+        1,
+        health="no-fence-device",
+        on=1,
+        more='<rsc_location id="away" rsc="power"><rule id="rule" score="-INFINITY">'
+        '<expression id="rests" attribute="standby" operation="eq" value="on"/></rule></rsc_location>',
+        then=standby(2, 3),
+    ),
     "spare-device": Case({"n3": "survived"}, 0, devices=TWO_DEVICES, levels=level(1, "power") + level(2, "spare"), then=breaks("power")),
     "both-devices-needed": Case({"n3": "attention"}, 1, devices=TWO_DEVICES, levels=level(1, "power,spare"), then=breaks("spare")),
     "fencing-off": Case({"n3": "accepted"}, 0, properties={"stonith-enabled": "false"}),

@@ -68,6 +68,21 @@ TEST(PacemakerXml, ADeviceMayReferToTheAttributesOfAnother) {
     for (const FenceDevice& device : devices) EXPECT_EQ(device.targets, (Words{"alpha", "beta"})) << device.id;
 }
 
+TEST(PacemakerXml, ADeviceIsStoppedWithItsGroupOrClone) {
+    const auto role = [](const std::string& value) {
+        return "<meta_attributes><nvpair name='target-role' value='" + value + "'/></meta_attributes>";
+    };
+    const auto count = [&](const std::string& in_clone, const std::string& in_group, const std::string& own) {
+        return devices_in(cib_with("", "<clone id='c'>" + in_clone + "<group id='g'>" + in_group +
+                                           "<primitive id='a' class='stonith'>" + own + "</primitive></group></clone>"))
+            .size();
+    };
+    EXPECT_EQ(count("", "", ""), 1U);
+    EXPECT_EQ(count(role("Stopped"), "", ""), 0U);
+    EXPECT_EQ(count("", role("Stopped"), ""), 0U);
+    EXPECT_EQ(count("", role("Stopped"), role("Started")), 1U);
+}
+
 TEST(PacemakerXml, WhatCannotBeReadNeverMeansThatNoFencingIsNeeded) {
     const std::string whole = captured("cib");
     for (std::size_t size = 0; size < whole.rfind('>'); ++size) EXPECT_FALSE(read_cib(whole.substr(0, size))) << size;

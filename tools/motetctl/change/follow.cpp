@@ -53,9 +53,10 @@ Result<std::string> configuration_in(const Cib& cib, const std::string& name) {
         if (copied->second.promotable) return configuration_for(copied->second.id, true);
         return Error{name + " runs on several nodes and has no primary; name a resource that runs on one"};
     }
-    const auto is_service = [&](const Cib::Primitive& one) { return one.id == name && one.standard != "stonith"; };
-    const bool known = std::ranges::contains(cib.groups, name) || std::ranges::any_of(cib.primitives, is_service);
-    if (!known || name == kServingResource)
+    const auto is_service = [&](const Cib::Primitive& one) {
+        return (one.id == name || one.group == name) && one.standard != "stonith";
+    };
+    if (name.empty() || std::ranges::none_of(cib.primitives, is_service) || name == kServingResource)
         return Error{name + " is no service of Pacemaker; motetctl cluster status lists them"};
     return configuration_for(name, false);
 }

@@ -43,11 +43,15 @@ void ask_fencer(const Cib& cib, Pacemaker& out) {
     for (const Cib::Node& node : std::ranges::any_of(devices, is_dynamic) ? cib.nodes : std::vector<Cib::Node>())
         questions.push_back({{"/usr/sbin/stonith_admin", "--list=" + node.name, "--output-as=xml"}});
     const std::vector<ctl::Outcome> answers = ctl::run_all(questions, kDeviceLimit);
+    std::vector<Words> listed(cib.nodes.size());
+    for (std::size_t at = devices.size(); at < answers.size(); ++at)
+        if (const Result<Words> read = tools::read_devices(answers[at].output)) listed[at - devices.size()] = *read;
     Words untold;  // which nodes they can fence
     for (std::size_t i = 0; i < devices.size(); ++i) {
         const Cib::Primitive& primitive = *std::ranges::find(cib.primitives, devices[i].id, &Cib::Primitive::id);
         Pacemaker::Device& device = out.devices[primitive.id] = device_from(answers[i], primitive);
-        if (!is_dynamic(devices[i]) || answers[i].status == 0) continue;
+        const bool has_told = answers[i].status == 0 || std::ranges::contains(listed | std::views::join, primitive.id);
+        if (!is_dynamic(devices[i]) || has_told) continue;
         untold.push_back(primitive.id);
         if (device.works == Known::yes)
             device = {Known::unknown, "does not tell here which nodes it can fence. Give it a pcmk_host_list."};
@@ -57,8 +61,7 @@ void ask_fencer(const Cib& cib, Pacemaker& out) {
         Words able = untold;
         for (const tools::FenceDevice& one : devices)
             if (one.lists(name)) able.push_back(one.id);
-        if (const std::size_t at = devices.size() + i; at < answers.size())
-            if (const Result<Words> listed = tools::read_devices(answers[at].output)) able.append_range(*listed);
+        able.append_range(listed[i]);
         out.targets[tools::member_id(cib.nodes[i].id)] = {
             tools::has_watchdog(cib, name), tools::ways_to_fence(cib, name, able), !tools::levels_of(cib, name).empty()};
     }

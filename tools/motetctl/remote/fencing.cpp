@@ -45,10 +45,8 @@ Result<Words> ask_fencer(const std::string& option, std::chrono::steady_clock::t
     const auto left = std::chrono::ceil<std::chrono::seconds>(until - std::chrono::steady_clock::now());
     const Result<std::string> xml = tool({"stonith_admin", option, "--output-as=xml"}, left);
     if (!xml) return xml.error();
-    Result<Words> devices = read_devices(*xml);
-    if (!devices) return Words();
-    for (std::string& id : *devices) id = id.substr(0, id.find(':'));  // The instance of a clone has a number.
-    return devices;
+    const Result<Words> devices = read_devices(*xml);
+    return devices ? *devices : Words();
 }
 
 bool matches(const std::string& pattern, const std::string& text) {
