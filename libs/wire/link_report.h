@@ -16,7 +16,7 @@ struct LinkReport {
     struct Content {
         std::uint32_t votes = 1;
         bool quorate = false;
-        bool was_cut_off = false;  // It is quorate, but for a while since its count it has missed most members.
+        bool was_cut_off = false;  // For a while since its count it has missed most members, or it stutters.
         bool stood_still = false;  // within the last T
         quorum::Threshold needed;
         std::uint32_t tie_ring = 0;       // as in quorum::Need

@@ -173,7 +173,7 @@ bool Heartbeats::on_answer(NodeId from, Peer& peer, const wire::Heartbeat& beat,
     if (!peer.link.usable()) peer.usable_since = now;
     if (beat.session != peer.session) {
         if (beat.probe.number <= peer.session_from) return false;
-        peer.session = beat.session;
+        if (std::exchange(peer.session, beat.session) != 0) peer.restarted_at = now;
         peer.session_since = now;
         peer.session_from = peer.link.sent();
         peer.last_probe = beat.probes_sent;  // those may have been meant for an earlier process of this node
@@ -379,9 +379,11 @@ void Heartbeats::set_considered(std::span<const NodeId> nodes, Instant now) {
 wire::LinkReport::Content Heartbeats::own_report(Instant now) const {
     const bool witness = config_.rule.has_witness();
     const bool reached = witness ? reaches_witness(now) : device_refused_until_ <= now;
+    // A count waits for the device for seconds, also in a ring that its vote cannot help.
+    const bool too_few = config_.rule.has_device() && !config_.rule.is_quorum(leases_.members(), true);
     return {.votes = config_.votes,
-            .quorate = need_.has_quorum,
-            .was_cut_off = was_cut_off_,
+            .quorate = need_.has_quorum && (leases_.counted() || !too_few),
+            .was_cut_off = was_cut_off_ || now < stutters_until_,
             .stood_still = now < paused_lately_until_,
             .needed = need_.threshold,
             .tie_ring = need_.tie_ring,
@@ -415,7 +417,11 @@ void Heartbeats::follow_reach(Instant now) {
 
 void Heartbeats::follow_links(Instant now) {
     // This runs in every round. The links of a node that stutters prove themselves to some members and not to others.
-    if (followed_at_ != Instant{} && now - followed_at_ >= silence()) paused_lately_until_ = now + config_.timeout;
+    if (followed_at_ != Instant{} && now - followed_at_ >= silence()) {
+        was_cut_off_ |= now - followed_at_ >= config_.timeout / 2;
+        if (followed_at_ < paused_lately_until_) stutters_until_ = now + config_.timeout;
+        paused_lately_until_ = now + config_.timeout;
+    }
     followed_at_ = now;
     follow_due_ = kNever;
     follow_reach(now);
@@ -427,8 +433,9 @@ void Heartbeats::follow_links(Instant now) {
     const auto is_at_work = [](const auto& each) { return each.second.at_work(); };
     if (refused || (device_refused_until_ > now && std::ranges::any_of(peers_, is_at_work)))
         device_refused_until_ = now + config_.timeout + config_.rule.device_sync_timeout;
-    map_.update({own_report(now), closed(), ring_works_, shortest_timeout(), round(), config_.rule.has_device()}, peers_,
-                now);
+    map_.update({own_report(now), closed(), ring_works_, shortest_timeout(), round(),
+                 config_.rule.has_device() || config_.rule.has_witness()},
+                peers_, now);
 }
 
 // One search serves for all the news of a moment. That moment grows with the cluster, as the search and the news do.

@@ -151,7 +151,7 @@ private:
     Instant device_refused_until_;  // Its vote would have counted, and the quorum device has not given it.
     bool ring_works_ = false, was_cut_off_ = false, holds_count_ = false;
     std::vector<wire::LinkReports::Down> links_down_;
-    Instant followed_at_, follow_due_, paused_lately_until_;
+    Instant followed_at_, follow_due_, paused_lately_until_, stutters_until_;
     Instant closed_until_;  // to merges; zero: open
     Instant round_due_, deadline_;
     std::size_t unanswered_ = 0;     // of this round's probes

@@ -169,8 +169,8 @@ void LinkMap::update(const Self& self, Peers& peers, Instant now) {
     const Instant lasted_at = choice_.own == choice_.heard ? Instant{} : chosen_at_ + self.round;
     deadline_ = std::min(lasted_at > now ? lasted_at : kNever, search_due_);
     bool ready = chooses_ && lasted_at <= now && (search_due_ == kNever || !choice_.bad_links.empty());
-    // The device's server might move its vote to another part that has grown.
-    ready &= !self.has_device || choice_.own == choice_.best;
+    // A witness or a device's server might give its vote to another part that has grown.
+    ready &= !self.has_arbiter || choice_.own == choice_.best;
     for (auto& [node, peer] : peers) {
         peer.in_part = has(choice_.own, node);
         const bool has_to_go = peer.considered() && !self.ring_works && is_outside(node, peer);

@@ -18,7 +18,7 @@ public:
         bool closed = false;               // It merges with nobody.
         bool ring_works = false;           // It is quorate in a ring that works.
         Duration timeout, round;
-        bool has_device = false;
+        bool has_arbiter = false;
     };
 
     LinkMap(NodeId self, std::uint64_t session);

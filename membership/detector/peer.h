@@ -56,6 +56,7 @@ struct Peer {
 
     std::uint64_t session = 0;       // of its process, as confirmed by an answer; 0: none yet
     Instant session_since;           // when that answer came
+    Instant restarted_at;            // the same, unless that was its first session
     std::uint64_t session_from = 0;  // only a probe of ours with a higher number can confirm another one
     std::uint64_t last_probe = 0;    // the highest number among the probes of that session
 

@@ -431,7 +431,7 @@ void Node::service_activate(std::uint32_t service, sync::Round round) {
     // New leases count for this decision and not for the one before. Not where it comes late, while the next ring is recovering.
     const bool decides = service == (config_.votequorum ? sync::kVotequorum : sync::kQuorum);
     if (decides && totem_.state() == totem::State::operational) leases_.ring_begins(totem_.ring().seq, now_);
-    if (decides) stale_view_.on_counted();
+    if (decides) stale_view_.on_counted(now_);
     if (attached(service, round)) services_[service]->activate(service, round);
 }
 

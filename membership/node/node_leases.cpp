@@ -211,7 +211,7 @@ void Node::follow_totem() {
     if (leases_.set_counted(counted) && counted && leases_.quorate()) heartbeats_.tell_non_members();
     if (std::exchange(followed_, totem_.changes()) == totem_.changes()) return;
     const std::vector<NodeId> live = totem_.live_members();
-    stale_view_.on_change(live, now_);
+    stale_view_.on_change(live, heartbeats_.peers(), config_.timeout(), now_);
     if (without_leases()) return;
     const std::vector<NodeId> considered = totem_.considered();
     left_out_ &= live.size() == 1;

@@ -7,6 +7,7 @@
 
 #include "libs/base/ids.h"
 #include "libs/base/time.h"
+#include "membership/detector/peer.h"
 
 namespace motet::node {
 
@@ -14,18 +15,21 @@ class StaleView {
 public:
     void on_ring(std::span<const NodeId> members) { formed_.assign(members.begin(), members.end()); }
     // The clients read that ring from now on.
-    void on_counted() {
+    void on_counted(Instant now) {
         counted_ = formed_;
+        counted_at_ = now;
         gone_.clear();
     }
 
     // `live`: the members of Totem's ring, or of the one that it forms. Each further loss takes a time of its own, but a
-    // node that comes and goes is lost only once.
-    void on_change(std::span<const NodeId> live, Instant now) {
+    // node that comes and goes is lost only once. One that has restarted since the count had left the ring before that.
+    void on_change(std::span<const NodeId> live, const detector::Peers& peers, Duration timeout, Instant now) {
         for (const NodeId node : counted_) {
             if (std::ranges::contains(live, node) || std::ranges::contains(gone_, node)) continue;
+            const Instant back_at = peers.contains(node) ? peers.at(node).restarted_at : Instant{};
+            const Instant lost_at = back_at > counted_at_ ? std::clamp(back_at + timeout / 4, now - timeout, now) : now;
+            since_ = is_stale() ? std::max(since_, lost_at) : lost_at;
             gone_.push_back(node);
-            since_ = now;
         }
     }
 
@@ -39,7 +43,7 @@ public:
 
 private:
     std::vector<NodeId> formed_, counted_, gone_;
-    Instant since_, passed_at_;
+    Instant counted_at_, since_, passed_at_;
     bool excused_ = false;
 };
 

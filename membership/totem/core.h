@@ -103,7 +103,7 @@ private:
     void send_kept_token();
     // Until a ring is synchronised nothing else repairs a lost token, and forming it takes dozens of rotations.
     Duration repeat_after() const {
-        return state_ == State::operational && !wta_receive_ ? config_.token_retransmit : std::min(config_.token_retransmit, config_.join);
+        return state_ == State::operational && !wta_receive_ ? config_.token_retransmit : std::min(config_.token_retransmit / 4, config_.join);
     }
     void release_hold();
     void resume_visit();

@@ -296,6 +296,7 @@ private:
     std::vector<File> ever_in_force_;
     std::vector<NodeId> quorate_before_;
     Instant last_step_at_{}, changed_at_{}, first_changed_at_ = kNever, put_off_until_{};
+    Instant witness_awaited_at_;  // when a ring last did so
     Instant surveyed_at_{}, calm_from_{}, availability_due_ = kNever;
     bool over_ = false;      // the run is broken off
     bool ended_ = false;     // no more steps

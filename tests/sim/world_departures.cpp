@@ -33,6 +33,7 @@ bool World::count_waits(const SimNode& reader) {
 void World::judge_departures(Duration since_last) {
     const Instant now = queue_.now();
     for (const auto& n : nodes_) {
+        if (takes_part(*n) && n->node_->wait(now).reason == node::Wait::For::witness) witness_awaited_at_ = now;
         const Promises::Notice& read = promises_.read(n->id_);
         const bool stands_still = n->alive() && (promises_.stands_still(n->id_) || (takes_part(*n) && count_waits(*n)));
         if (!stands_still) history_.figures.judged.departure += static_cast<std::uint64_t>(since_last.us());

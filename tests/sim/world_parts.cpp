@@ -92,6 +92,9 @@ void World::judge_progress(Instant due) {
     const bool broke_late =
         plan_.link.knet != 0 && first_changed_at_ != kNever && first_changed_at_ > due - plan_.timeout();
     if (!most || lossy || broke_late || std::ranges::any_of(running, waits_for_order)) return;
+    // A half has waited for another node's lease from the witness. It learns of its end with one of its next requests.
+    if (witness_awaited_at_ > due - plan_.timeout() / 4 && witness_awaited_at_ > calm_from_ + plan_.timeout() * 3 / 2)
+        return void(availability_due_ = witness_awaited_at_ + plan_.timeout() / 4);
 
     // A member that misses the quorum device has no quorum of its own.
     std::vector<NodeId> quorate = running;
