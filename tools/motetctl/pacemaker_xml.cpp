@@ -112,6 +112,14 @@ void loosen(Element group) {
     }
 }
 
+// A fencer takes any negative score of a group for a ban, whatever the score of the device is.
+void ban_where_disliked(Element location) {
+    Elements scored = children(location, "rule");
+    scored.push_back(location);
+    for (const Element one : scored)
+        if (property(one, "score").starts_with('-')) set_property(one, "score", "-INFINITY");
+}
+
 std::string text_of(const Result<Document>& document) {
     xmlChar* text = nullptr;
     int size = 0;
@@ -148,6 +156,8 @@ public:
                 continue;
             for (const Element one : children(set, "nvpair")) {
                 if (overflowed()) return;
+                // The fencer reads these only among the parameters.
+                if (is_named(set, "meta_attributes") && property(resolved(one), "name").starts_with("pcmk_")) continue;
                 const auto pair = out.emplace(property(resolved(one), "name"), property(resolved(one), "value"));
                 bytes_ += pair->first.size() + pair->second.size();
             }
@@ -197,7 +207,7 @@ std::vector<Cib::Primitive> primitives_in(Element resources, PairReader& pairs) 
         if (is_named(one->parent, "group")) primitive.group = property(one->parent, "id");
         if (primitive.standard == "stonith") {
             for (Element around = one->parent; around != resources; around = around->parent)
-                inherit(primitive.attributes, around, pairs);
+                inherit(primitive.attributes, around, pairs, PairReader::Rules::do_not_hold);
             inherit(primitive.attributes, first_child(resources->parent, "rsc_defaults"), pairs,
                     PairReader::Rules::do_not_hold);
         }
@@ -220,20 +230,6 @@ std::map<std::string, Cib::Copied> copied_in(Element resources, PairReader& pair
             if (is_named(one, "primitive") || is_named(one, "group")) out[property(one, "id")] = copied;
     }
     return out;
-}
-
-std::vector<std::string> ticketed_in(Element configuration) {
-    std::vector<std::string> ids;
-    for (const Element ticket : children(first_child(configuration, "constraints"), "rsc_ticket")) {
-        ids.push_back(property(ticket, "rsc"));
-        for (const Element one : descendants(ticket, "resource_ref")) ids.push_back(property(one, "id"));
-    }
-    // A group or clone comes before its members.
-    for (const Element one : descendants(first_child(configuration, "resources")))
-        if ((is_named(one, "primitive") || is_named(one, "group")) && !is_named(one->parent, "resources") &&
-            std::ranges::contains(ids, property(one->parent, "id")))
-            ids.push_back(property(one, "id"));
-    return ids;
 }
 
 ClusterStatus::Resource resource_in(Element element) {
@@ -289,10 +285,17 @@ Result<std::string> with_only_locations(std::string_view xml) {
     Elements others = descendants(root_of(document));
     std::erase_if(others, [&](Element one) {
         if (is_named(one, "nvpair")) return !is_switch(property(one, "name"));
-        return !is_named(one, "rsc_colocation") && !is_named(one, "rsc_order");
+        return !is_named(one, "rsc_colocation") && !is_named(one, "rsc_order") && !is_named(one, "tickets");
     });
     erase(others);
-    for (const Element group : descendants(root_of(document), "group")) loosen(group);
+    // A fencer knows of no granted ticket.
+    for (const Element one : descendants(root_of(document), "rsc_ticket")) set_property(one, "loss-policy", "stop");
+    const Elements locations = descendants(root_of(document), "rsc_location");
+    for (const Element group : descendants(root_of(document), "group")) {
+        loosen(group);
+        for (const Element one : locations)
+            if (property(one, "rsc") == property(group, "id")) ban_where_disliked(one);
+    }
     return text_of(document);
 }
 
@@ -334,7 +337,6 @@ Result<Cib> read_cib(std::string_view xml) {
     out.primitives = primitives_in(resources, pairs);
     for (const Element one : children(resources, "bundle")) out.bundles.push_back(property(one, "id"));
     out.copied = copied_in(resources, pairs);
-    out.ticketed = ticketed_in(configuration);
     for (const Element one : children(first_child(configuration, "fencing-topology"), "fencing-level"))
         out.levels.push_back({property(one, "target"), property(one, "target-pattern"), property(one, "target-attribute"),
                               property(one, "target-value"), words_of(property(one, "devices"), ',')});

@@ -48,7 +48,6 @@ struct Cib {
     std::vector<std::string> bundles;
     std::map<std::string, Copied> copied;  // by their own ids, and by all within them
     std::vector<Level> levels;
-    std::vector<std::string> ticketed;  // the resources that depend on a ticket
 };
 
 struct ClusterStatus {
@@ -88,7 +87,7 @@ Result<Cib> read_cib(std::string_view xml);
 Result<std::string> without_failures(std::string_view xml);
 // That CIB as the coordinator has it when these nodes have fallen silent.
 Result<std::string> without_nodes(std::string_view xml, const std::vector<std::string>& names, bool quorate);
-// That CIB without all that keeps a resource off a node and does not bind that node's fencer.
+// That CIB, changed so that the scheduler starts a device only on a node whose fencer has it without a start.
 Result<std::string> with_only_locations(std::string_view xml);
 // From crm_mon or crm_simulate. Of a simulation, it is the status before the transition.
 Result<ClusterStatus> read_status(std::string_view xml);

@@ -108,6 +108,8 @@ TWO_DEVICES = device("power", ALL) + device("spare", ALL)
 CLONED_DEVICE = f'<clone id="all">{device("power", ALL)}</clone>'
 UNIQUE = pairs("meta_attributes", "all", {"globally-unique": "true"})
 GROUPED_DEVICE = f'<group id="all">{service("first")}{device("power", ALL)}</group>'
+TICKET = '<rsc_ticket id="site" rsc="power" ticket="A" loss-policy="stop"/>'
+GRANT = runs("crm_ticket", "--ticket=A", "--grant", "--force")
 FOLLOW = runs("motetctl", "witness", "follow", "web")
 STOP = ("crm_resource", "--meta", "--set-parameter=target-role", "--parameter-value=Stopped", "--resource")
 UNMANAGE = ("crm_resource", "--meta", "--set-parameter=is-managed", "--parameter-value=false", "--resource")
@@ -143,8 +145,14 @@ CASES = {
         levels='<fencing-level id="level" target-attribute="rack" target-value="row 1" index="1" devices="spare"/>',
         then=runs("crm_attribute", "--type=nodes", "--node=n3", "--name=rack", "--update=row 1"),
     ),
-    "device-needs-a-ticket": Case(
-        {"n3": "attention"}, 1, health="no-fence-device", more='<rsc_ticket id="site" rsc="power" ticket="A" loss-policy="stop"/>'
+    "device-needs-a-ticket": Case({"n3": "attention"}, 1, health="no-fence-device", more=TICKET),
+    "granted-device-elsewhere": Case({"n3": "survived"}, 1, health="no-fence-device", more=TICKET + place("power", 1), then=GRANT),
+    "granted-device-on-its-target": Case({"n3": "attention"}, 1, more=TICKET + place("power", 3), then=GRANT),
+    "device-group-disliked": Case(
+        {"n3": "attention"},
+        1,
+        devices=f'<group id="all">{device("power", ALL)}</group>',
+        more="".join(place("all", n, "-10") + place("power", n) for n in (1, 2)) + place("power", 3, "1000"),
     ),
     "device-runs-here": Case({"n1": "accepted"}, 0, on=1, more=place("power", 1)),
     "device-runs-elsewhere": Case({"n1": "survived"}, 0, on=1, more=place("power", 2)),

@@ -83,6 +83,15 @@ TEST(PacemakerXml, ADeviceIsStoppedWithItsGroupOrClone) {
     EXPECT_EQ(count("", role("Stopped"), role("Started")), 1U);
 }
 
+TEST(PacemakerXml, OnlyThePreferredParameterNamesTheTargets) {
+    const std::vector<FenceDevice> devices = devices_in(cib_with("", R"(<primitive id="a" class="stonith">
+        <meta_attributes score="3"><nvpair name="pcmk_host_list" value="gamma"/></meta_attributes>
+        <instance_attributes score="1"><nvpair name="pcmk_host_list" value="alpha beta"/></instance_attributes>
+        <instance_attributes score="2"><nvpair name="pcmk_host_list" value="alpha"/></instance_attributes></primitive>)"));
+    ASSERT_EQ(devices.size(), 1U);
+    EXPECT_EQ(devices[0].targets, Words{"alpha"});
+}
+
 TEST(PacemakerXml, WhatCannotBeReadNeverMeansThatNoFencingIsNeeded) {
     const std::string whole = captured("cib");
     for (std::size_t size = 0; size < whole.rfind('>'); ++size) EXPECT_FALSE(read_cib(whole.substr(0, size))) << size;

@@ -80,14 +80,21 @@ std::vector<Result<std::string>> cibs_for(const std::vector<Row>& rows, const st
     return cibs;
 }
 
-// A fencer also uses a device that does not run, as in a standby, unless a constraint bans it from that node.
-void add_usable_devices(std::vector<Result<Managed>>& outcomes, const std::vector<Result<std::string>>& cibs,
-                        std::size_t devices) {
+// A fencer has the devices that run on its node. It also has those that its own reading of the constraints allows there,
+// as in a standby. It does not get others in time, though the scheduler would start them.
+void find_usable_devices(std::vector<Result<Managed>>& outcomes, const std::vector<Result<std::string>>& cibs,
+                         const Managed& now, std::size_t devices) {
     std::vector<Result<std::string>> freed;
     std::vector<Managed*> lacking;
     for (std::size_t i = 1; i < outcomes.size(); ++i) {
-        if (!outcomes[i] || outcomes[i]->devices.size() >= devices) continue;
-        lacking.push_back(&*outcomes[i]);
+        if (!outcomes[i]) continue;
+        Managed& then = *outcomes[i];
+        const auto is_left = [&](NodeId node) { return then.online.contains(node); };
+        std::erase_if(then.devices, [&](const auto& device) {
+            return !now.devices.contains(device.first) || std::ranges::none_of(now.devices.at(device.first), is_left);
+        });
+        if (then.devices.size() >= devices) continue;
+        lacking.push_back(&then);
         freed.push_back(tools::with_only_locations(*cibs[i]));
     }
     for (auto [then, without] : std::views::zip(lacking, tools::outcomes_of(freed, kSchedulerLimit)))
@@ -118,7 +125,7 @@ void ask_pacemaker(const change::Seen& seen, Report& report) {
             std::async(std::launch::async, [&] { tools::is_fencing_off(*cib) ? void() : ask_fencer(*cib, pacemaker); });
         const std::vector<Result<std::string>> cibs = cibs_for(report.rows, *xml, *cib);
         outcomes = tools::outcomes_of(cibs, kSchedulerLimit);
-        add_usable_devices(outcomes, cibs, tools::devices_in(*cib).size());
+        find_usable_devices(outcomes, cibs, *now, tools::devices_in(*cib).size());
         now->maintenance = tools::is_true(cib->options, "maintenance-mode");
         tools::find_given_up(*now, kSchedulerLimit);
         fencer.get();

@@ -19,12 +19,13 @@ bool has(const Words& words, const std::string& word) {
     return std::ranges::any_of(words, [&](const std::string& one) { return strcasecmp(one.c_str(), word.c_str()) == 0; });
 }
 
-// The items of all values of these names. Of a map they are the nodes that have a port.
+// The items of the preferred values of these names. Of a map they are the nodes that have a port.
 Words values_of(const Pairs& pairs, const Words& names) {
     Words out;
-    for (auto [name, value] : pairs) {
+    for (const std::string& name : names) {
+        std::string value = pairs.contains(name) ? pairs.lower_bound(name)->second : "";
         std::ranges::replace_if(value, [](char c) { return c == ',' || c == ';'; }, ' ');
-        std::istringstream items(has(names, name) ? value : "");
+        std::istringstream items(value);
         for (std::string item; items >> item;) {
             const std::size_t port = item.find_first_of(":=");
             if (name != "pcmk_host_map" || port < item.size() - 1) out.push_back(item.substr(0, port));
@@ -114,8 +115,6 @@ std::vector<FenceDevice> devices_in(const Cib& cib) {
     std::vector<FenceDevice> out;
     for (const Cib::Primitive& one : cib.primitives) {
         if (one.standard != "stonith" || has(values_of(one.attributes, {"target-role"}), "stopped")) continue;
-        // No fencer takes such a device, even if the ticket is granted.
-        if (std::ranges::contains(cib.ticketed, one.id)) continue;
         const Words check = values_of(one.attributes, {"pcmk_host_check"});
         const bool listed = check.empty() || has(check, "static-list");
         const Words targets = listed ? values_of(one.attributes, {"pcmk_host_list", "pcmk_host_map"}) : Words();
@@ -142,12 +141,12 @@ std::map<std::string, change::Fencers> fencers_of(const Words& nodes, const Cib&
         const auto is_tied = [&](const std::string& device) { return node == unfit.node && unfit.tied.contains(device); };
         for (const FenceDevice& one : devices) {
             if (is_tied(one.id)) continue;
-            const bool lists = one.lists(node), registered = has(*here, one.id);
-            if (lists || one.targets.empty()) (failed.contains(one.id) ? fencers.failed : working).push_back(one.id);
+            const bool registered = has(*here, one.id);
+            if (one.may_serve(node)) (failed.contains(one.id) ? fencers.failed : working).push_back(one.id);
             if (failed.contains(one.id)) continue;
-            fencers.certain = fencers.certain || (lists && registered);
+            fencers.certain = fencers.certain || (one.lists(node) && registered);
             ask = ask || (registered && one.targets.empty());
-            if (!registered && (lists || one.targets.empty())) fencers.possible.push_back(one.id);
+            if (!registered && one.may_serve(node)) fencers.possible.push_back(one.id);
         }
         // The fencer still offers a device that has failed, and a level needs all of its own.
         const Words in_levels = levels_of(cib, node) | std::views::join | std::ranges::to<Words>();

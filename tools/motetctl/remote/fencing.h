@@ -17,6 +17,7 @@ struct FenceDevice {
     change::Words targets;  // empty: its agent is asked
     bool serves_all;
     bool lists(const std::string& node) const;
+    bool may_serve(const std::string& node) const { return targets.empty() || lists(node); }
 };
 std::vector<FenceDevice> devices_in(const Cib& cib);
 // The devices of each fencing level of that node.
@@ -24,7 +25,7 @@ std::vector<change::Words> levels_of(const Cib& cib, const std::string& name);
 // Each way to fence that node, with all the devices that it needs. `able`: those that can fence the node.
 std::vector<change::Words> ways_to_fence(const Cib& cib, const std::string& node, const change::Words& able);
 
-// The devices that Pacemaker has given up, and those that cannot fence one node because they may run only there.
+// The devices that Pacemaker has given up, and those that cannot fence one node because no other node may use them.
 struct Unfit {
     std::set<std::string> failed;
     std::string node;

@@ -57,11 +57,15 @@ void find_given_up(change::Managed& now, std::chrono::seconds limit) {
     now.given_up = suspects;
 }
 
-std::set<std::string> devices_tied_to(NodeId node, const change::Managed& now, std::size_t nodes,
-                                      std::chrono::seconds limit) {
+std::set<std::string> devices_tied_to(NodeId node, const std::vector<FenceDevice>& devices, const change::Managed& now,
+                                      std::size_t nodes, std::chrono::seconds limit) {
     std::set<std::string> tied;
-    for (const auto& [device, on] : now.devices)
-        if (on == NodeIds{node}) tied.insert(device);
+    for (const FenceDevice& one : devices) {
+        const bool runs_elsewhere = now.devices.contains(one.id) && now.devices.at(one.id) != NodeIds{node};
+        if (!runs_elsewhere && one.may_serve(now.online.contains(node) ? now.online.at(node) : "") &&
+            !now.failed_devices.contains(one.id))
+            tied.insert(one.id);
+    }
     if (tied.empty() || now.online.size() != nodes || !now.online.contains(node)) return {};
     Result<std::string> cib = tool({"cibadmin", "--query"}, limit);
     if (cib) cib = with_only_locations(*cib);

@@ -2,6 +2,7 @@
 #pragma once
 #include "tools/motetctl/change/agents.h"
 #include "tools/motetctl/pacemaker_xml.h"
+#include "tools/motetctl/remote/fencing.h"
 
 namespace motet::ctl::pacemaker {
 
@@ -12,8 +13,8 @@ std::vector<Result<change::Managed>> outcomes_of(const std::vector<Result<std::s
 // Fills in `given_up`, and leaves in `failed_devices` only those that Pacemaker has given up too.
 void find_given_up(change::Managed& now, std::chrono::seconds limit);
 
-// The fence devices that run on this node, and may run on no other although all are online.
-std::set<std::string> devices_tied_to(NodeId node, const change::Managed& now, std::size_t nodes,
-                                      std::chrono::seconds limit);
+// The fence devices for this node that no other node may use, although all are online.
+std::set<std::string> devices_tied_to(NodeId node, const std::vector<FenceDevice>& devices, const change::Managed& now,
+                                      std::size_t nodes, std::chrono::seconds limit);
 
 }  // namespace motet::ctl::pacemaker
