@@ -444,6 +444,20 @@ void Heartbeats::follow_links_soon() {
     deadline_ = std::min(deadline_, follow_due_);
 }
 
+// The reports keep the links of a node that has fallen silent for half of T. The nodes of its part know better.
+bool Heartbeats::is_missed_in_best_part(NodeId node) const {
+    const Choice& choice = map_.choice();
+    const auto is_good = [this](NodeId peer) { return peers_.contains(peer) && peers_.at(peer).link.good(); };
+    if (node == config_.self || is_good(node)) return false;
+    bool missed = false;
+    for (const NodeId other : choice.best) {
+        if (other != config_.self && !is_good(other)) continue;
+        if (other != config_.self && peers_.at(other).report.reaches(node)) return false;
+        missed |= !std::ranges::binary_search(choice.bad_links, std::pair(std::min(node, other), std::max(node, other)));
+    }
+    return missed;
+}
+
 std::vector<NodeId> Heartbeats::outside(std::span<const NodeId> nodes, Instant now) {
     follow_links(now);
     schedule();
@@ -454,6 +468,8 @@ std::vector<NodeId> Heartbeats::outside(std::span<const NodeId> nodes, Instant n
         return each.second.in_part && each.second.considered() && !map_.has_lasted(each.second.answered_at);
     };
     if (std::ranges::any_of(peers_, is_silent)) return found;
+    const auto is_missed = [this](NodeId node) { return is_missed_in_best_part(node); };
+    if (need_.has_quorum && std::ranges::any_of(map_.choice().best, is_missed)) return found;
     // The ring that is forming cannot take a node back that it has given up, so no other member makes way for that one.
     const auto was_given_up = [&](const auto& each) {
         return each.second.in_part && !each.second.considered() && each.second.lost_at > now - config_.timeout;

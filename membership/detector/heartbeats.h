@@ -122,6 +122,7 @@ private:
     bool reaches_witness(Instant now) const { return leases_.witness().heard_until() - config_.timeout / 2 > now; }
     wire::LinkReport::Content own_report(Instant now) const;
     Duration shortest_timeout() const;
+    bool is_missed_in_best_part(NodeId node) const;
     void follow_reach(Instant now);
     void follow_links(Instant now);
     void follow_links_soon();

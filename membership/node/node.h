@@ -202,6 +202,7 @@ private:
     bool may_merge(NodeId node) override;
     bool may_interrupt_sync(NodeId node) override { return held_.may_interrupt(node, now_); }
     std::vector<NodeId> outside(std::span<const NodeId> nodes) override;
+    std::vector<NodeId> still_needed(std::span<const NodeId> silent) override;
     bool answers(NodeId node) override { return heartbeats_.answers(node, now_); }
     bool believes(NodeId sender, NodeId given_up) override { return heartbeats_.believes(sender, given_up); }
     bool has_bad_link_but_to(NodeId next) override;
@@ -223,6 +224,7 @@ private:
     void note_kind(ByteView frame);
     bool holds_up_a_quorum() const;
     std::vector<NodeId> in_the_way() const;
+    bool has_formed_in_vain() const;
     void depart(wire::Departure reason, std::string detail = {});
     void stay_alone(Instant until, wire::Departure reason, std::string detail);
     bool ring_works() const;

@@ -121,10 +121,35 @@ std::vector<NodeId> Node::in_the_way() const {
     return leases_.may_be_quorum(steady) ? others : std::vector<NodeId>();
 }
 
+// A further member that has just gone needs the whole time to be given up.
+bool Node::has_formed_in_vain() const {
+    const Duration earlier = stale_view_.left_earlier();
+    const auto answers = [](const auto& each) { return !each.second.member || each.second.link.good(); };
+    const bool all_answer = earlier > Duration{} && std::ranges::all_of(heartbeats_.peers(), answers);
+    return stale_view_.in_vain_for(now_) + (all_answer ? earlier : Duration{}) >= config_.timeout() * 3 / 2;
+}
+
+// Without these members there would be no quorum, and they have not been silent for T.
+std::vector<NodeId> Node::still_needed(std::span<const NodeId> silent) {
+    std::vector<NodeId> rest = totem_.considered(), needed;
+    std::erase_if(rest, [&](NodeId node) { return std::ranges::contains(silent, node); });
+    if (!leases_.quorate() || !heartbeats_.link_map().chooses() || leases_.may_be_quorum(rest)) return {};
+    for (const auto& [node, peer] : heartbeats_.peers()) {
+        const bool is_heard =
+            peer.link.good() || (!peer.in_part && quorum::among(heartbeats_.link_map().choice().heard, node));
+        const bool was_lately_there =
+            peer.answered_at > now_ - config_.timeout() * 3 / 4 && peer.restarted_at <= now_ - config_.timeout();
+        if (peer.member && std::ranges::contains(silent, node) && !is_heard && was_lately_there) needed.push_back(node);
+    }
+    rest.append_range(needed);
+    std::ranges::sort(rest);
+    return leases_.may_be_quorum(rest) ? needed : std::vector<NodeId>();
+}
+
 // Totem notices silence, but a link that loses most packets can keep it forming rings for ever.
 void Node::detect_failures() {
     // Nobody fences a node that the clients still take for a member.
-    if (leases_.quorate() && stale_view_.in_vain_for(now_) >= config_.timeout() * 3 / 2 && totem_.considered().size() > 1) {
+    if (leases_.quorate() && has_formed_in_vain() && totem_.considered().size() > 1) {
         depart(wire::Departure::missing_frames, "no ring has formed since it lost a member");
         return totem_.step_aside(now_, *this);
     }

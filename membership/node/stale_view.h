@@ -22,14 +22,16 @@ public:
     }
 
     // `live`: the members of Totem's ring, or of the one that it forms. Each further loss takes a time of its own, but a
-    // node that comes and goes is lost only once. One that has restarted since the count had left the ring before that.
+    // node that comes and goes is lost only once.
     void on_change(std::span<const NodeId> live, const detector::Peers& peers, Duration timeout, Instant now) {
         for (const NodeId node : counted_) {
             if (std::ranges::contains(live, node) || std::ranges::contains(gone_, node)) continue;
             const Instant back_at = peers.contains(node) ? peers.at(node).restarted_at : Instant{};
-            const Instant lost_at = back_at > counted_at_ ? std::clamp(back_at + timeout / 4, now - timeout, now) : now;
-            since_ = is_stale() ? std::max(since_, lost_at) : lost_at;
+            const Duration earlier =
+                back_at > counted_at_ ? std::clamp(now - back_at - timeout / 4, {}, timeout) : Duration{};
+            earlier_ = is_stale() ? std::min(earlier, earlier_ + (now - since_)) : earlier;
             gone_.push_back(node);
+            since_ = now;
         }
     }
 
@@ -40,10 +42,13 @@ public:
         passed_at_ = now;
     }
     Duration in_vain_for(Instant now) const { return is_stale() ? (excused_ ? passed_at_ : now) - since_ : Duration{}; }
+    // A member that has restarted since the count had left the ring about so long before it was given up.
+    Duration left_earlier() const { return is_stale() ? earlier_ : Duration{}; }
 
 private:
     std::vector<NodeId> formed_, counted_, gone_;
     Instant counted_at_, since_, passed_at_;
+    Duration earlier_;
     bool excused_ = false;
 };
 

@@ -293,14 +293,19 @@ void Core::consensus_expired() {
     if (process_was_paused()) return restart(Timer::consensus, config_.join + join_repeat() * 2);
     // Behind a dead link nobody agrees, and each end would give the other one up.
     std::vector<NodeId> given_up = out_->outside(considered());
+    const bool spares = !has_spared_;
     if (given_up.empty()) {
         // A member that answers probes may have agreed while this node was away, and now sends no joins because its commit token
         // waits at a failed node. It speaks again when that node is given up, or the token is missed.
-        const bool spares = !std::exchange(has_spared_, true);
+        has_spared_ = true;
         for (const NodeId node : considered())
             if (!consensus_.contains(node) && !(spares && contains(memb_, node) && out_->answers(node))) given_up.push_back(node);
-        if (given_up.empty()) return restart(Timer::consensus, config_.consensus);
     }
+    for (const NodeId node : spares ? out_->still_needed(given_up) : std::vector<NodeId>()) {
+        std::erase(given_up, node);
+        has_spared_ = true;
+    }
+    if (given_up.empty()) return restart(Timer::consensus, config_.consensus);
     for (const NodeId node : given_up) failed_.add(node);
     enter_gather();
 }

@@ -81,6 +81,8 @@ public:
     virtual bool believes(NodeId /*sender*/, NodeId /*given_up*/) { return true; }
     // Whether that node is known to run, and to reach this one.
     virtual bool answers(NodeId) { return false; }
+    // Those of these nodes that are worth one more `consensus` although they do not answer.
+    virtual std::vector<NodeId> still_needed(std::span<const NodeId>) { return {}; }
     // Whether the link to a member other than that one loses probes.
     virtual bool has_bad_link_but_to(NodeId) { return false; }
     // This node has missed a frame for too long, and leaves the others.
