@@ -12,6 +12,7 @@
 #include <limits>
 #include <memory>
 #include <ranges>
+#include <set>
 
 #include "libs/base/format.h"
 #include "libs/base/text.h"
@@ -112,12 +113,13 @@ void loosen(Element group) {
     }
 }
 
-// A fencer takes any negative score of a group for a ban, whatever the score of the device is.
-void ban_where_disliked(Element location) {
+// The node stays allowed, as a cluster that is not symmetric needs it.
+void drop_preference(Element location) {
     Elements scored = children(location, "rule");
     scored.push_back(location);
     for (const Element one : scored)
-        if (property(one, "score").starts_with('-')) set_property(one, "score", "-INFINITY");
+        if (const std::string score = property(one, "score"); !score.empty() && !score.starts_with('-'))
+            set_property(one, "score", "0");
 }
 
 std::string text_of(const Result<Document>& document) {
@@ -290,12 +292,13 @@ Result<std::string> with_only_locations(std::string_view xml) {
     erase(others);
     // A fencer knows of no granted ticket.
     for (const Element one : descendants(root_of(document), "rsc_ticket")) set_property(one, "loss-policy", "stop");
-    const Elements locations = descendants(root_of(document), "rsc_location");
-    for (const Element group : descendants(root_of(document), "group")) {
-        loosen(group);
-        for (const Element one : locations)
-            if (property(one, "rsc") == property(group, "id")) ban_where_disliked(one);
-    }
+    for (const Element group : descendants(root_of(document), "group")) loosen(group);
+    // A fencer takes a negative score of a group or clone for a ban, however much the device within it likes the node.
+    std::set<std::string> members;
+    for (const Element one : descendants(root_of(document), "primitive"))
+        if (!is_named(one->parent, "resources")) members.insert(property(one, "id"));
+    for (const Element one : descendants(root_of(document), "rsc_location"))
+        if (members.contains(property(one, "rsc"))) drop_preference(one);
     return text_of(document);
 }
 
