@@ -294,11 +294,13 @@ Result<std::string> with_only_locations(std::string_view xml) {
     for (const Element one : descendants(root_of(document), "rsc_ticket")) set_property(one, "loss-policy", "stop");
     for (const Element group : descendants(root_of(document), "group")) loosen(group);
     // A fencer takes a negative score of a group or clone for a ban, however much the device within it likes the node.
-    std::set<std::string> members;
-    for (const Element one : descendants(root_of(document), "primitive"))
-        if (!is_named(one->parent, "resources")) members.insert(property(one, "id"));
+    // A tag, set, pattern or template may name such a device too.
+    std::set<std::string> outer;
+    for (const Element one : descendants(root_of(document)))
+        if (is_named(one, "group") || (is_named(one->parent, "resources") && !is_named(one, "template")))
+            outer.insert(property(one, "id"));
     for (const Element one : descendants(root_of(document), "rsc_location"))
-        if (members.contains(property(one, "rsc"))) drop_preference(one);
+        if (!outer.contains(property(one, "rsc"))) drop_preference(one);
     return text_of(document);
 }
 
