@@ -3,7 +3,7 @@
 
 new_files.py [--fix] [--all] [FILE...]     FILEs: just these. --fix formats C and C++ files in place.
 
-clang-tidy reads each file that has changed since the last release: a header through one of the sources that include it. With --all,
+clang-tidy reads each file that has changed since the commit ANALYSED: a header through one of the sources that include it. With --all,
 as in make lint-all, or when its checks have changed, it reads every source. A source that was clean with the same inputs is not read
 again (results.py).
 
@@ -26,6 +26,8 @@ from lint import results
 from releases import RELEASES
 
 COMMITS = list(RELEASES.values())
+# The lint has passed on this commit. A source takes clang-tidy up to a minute, so move it on to the last commit that has passed CI.
+ANALYSED = "94b087e7"
 COMPILER = shlex.split(os.environ.get("CXX", "c++"))
 CACHED = "from the cache"
 FORMAT, TIDY = "clang-format-22", "clang-tidy-22"
@@ -65,9 +67,9 @@ def reads(name: str, found: set[str]) -> set[str]:
 
 
 def changed_sources(sources: list[str]) -> list[str]:
-    answer = subprocess.run(["git", "diff", "--name-only", "--no-renames", COMMITS[-1]], capture_output=True, text=True)
+    answer = subprocess.run(["git", "diff", "--name-only", "--no-renames", ANALYSED], capture_output=True, text=True)
     changed = set(answer.stdout.split())
-    if answer.returncode != 0 or run(["git", "diff", "--quiet", "--ignore-matching-lines=^#", COMMITS[-1], "--", ".clang-tidy"])[0] != 0:
+    if answer.returncode != 0 or run(["git", "diff", "--quiet", "--ignore-matching-lines=^#", ANALYSED, "--", ".clang-tidy"])[0] != 0:
         return sources
     chosen = []
     for name in sorted(sources, key=lambda source: source not in changed):
