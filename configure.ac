@@ -94,6 +94,7 @@ MOTET_CFLAGS="-std=gnu23 -Wall -Wextra -fvisibility=hidden"
 AS_IF([test "x$enable_werror" = xyes], [MOTET_CXXFLAGS="$MOTET_CXXFLAGS -Werror" MOTET_CFLAGS="$MOTET_CFLAGS -Werror"])
 dnl The loader need not know the folder with the compiler's libraries.
 AS_IF([test "x$enable_sanitizers" = xyes], [MOTET_CXXFLAGS="$MOTET_CXXFLAGS -fsanitize=address,undefined -fno-sanitize-recover=undefined"
+    AC_SUBST([STATIC_SANITIZERS], ["-Wc,-static-libasan -Wc,-static-libubsan"])
     LDFLAGS="-Wl,-rpath,$(dirname "$(realpath "$($CXX -print-file-name=libasan.so)")") $LDFLAGS"])
 
 dnl The hardening of the packages, as far as compiler and processor have it. Flags of the user come later and win.

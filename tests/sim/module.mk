@@ -25,6 +25,9 @@ tests_sim_sim_SOURCES = tests/sim/main/sim.cpp
 tests_sim_sim_LDADD = tests/sim/libsim.la $(tests_sim_libs)
 tests_sim_sim_mutants_SOURCES = tests/sim/main/sim_mutants.cpp
 tests_sim_sim_mutants_LDADD = tests/sim/libsim.la $(tests_sim_libs)
+# With the shared runtime of the sanitizers, a run takes a quarter longer.
+tests_sim_sim_LDFLAGS = $(STATIC_SANITIZERS)
+tests_sim_sim_mutants_LDFLAGS = $(STATIC_SANITIZERS)
 
 if HAVE_RDMA
 # It brings its own librdmacm and libibverbs.

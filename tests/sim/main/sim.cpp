@@ -193,6 +193,7 @@ int usage() {
 
 int main(int argc, char** argv) {
     motet::log::set_level(motet::log::Level::error);
+    std::setvbuf(stdout, nullptr, _IOLBF, 0);  // Several runs may share the output.
     for (const int signal : {SIGABRT, SIGSEGV, SIGFPE, SIGBUS}) std::signal(signal, on_abort);
     const std::vector<std::string> args(argv + 1, argv + argc);
     const auto flag = [&](const char* name) { return std::find(args.begin(), args.end(), name) != args.end(); };
