@@ -9,7 +9,6 @@
 namespace motet::sim {
 
 Plan draw_load(std::uint64_t seed) {
-    constexpr std::int64_t kFormedUs = 4'000'000;  // by then the first ring stands
     Prng chance(seed, 7);
     const auto one_of = [&](std::initializer_list<std::uint32_t> values) {
         return values.begin()[chance.below(values.size())];
@@ -24,10 +23,12 @@ Plan draw_load(std::uint64_t seed) {
     plan.link.narrow_mbit = plan.link.mbit >= 100 ? one_of({0, plan.link.mbit / 10}) : 0;
     plan.link.queue_kib = one_of({32, 128, 4096});
     plan.link.delay_us = one_of({50, 50, 1000, 10'000});
+    // By then a ring of all stands. A start can need two rings, and on the slowest lines each takes two seconds.
+    const std::int64_t formed_us = plan.link.mbit < 10 ? 8'000'000 : 4'000'000;
     plan.keep.resize(plan.nodes);
     std::iota(plan.keep.begin(), plan.keep.end(), 1);
-    plan.keep_from_us = plan.steady_from_us = kFormedUs;
-    plan.end_us = kFormedUs + 3 * plan.timeout().us();
+    plan.keep_from_us = plan.steady_from_us = formed_us;
+    plan.end_us = formed_us + 3 * plan.timeout().us();
 
     const auto add = [&](std::int64_t at_us, Act act, std::uint32_t node, std::uint64_t a, std::uint64_t b) {
         Step& step = plan.steps.emplace_back();
@@ -38,7 +39,7 @@ Plan draw_load(std::uint64_t seed) {
         add(0, Act::join, node, 1, 0);
         const std::uint64_t size = one_of({4000, 16'384, 300'000});
         if (node <= busy)
-            add(kFormedUs + chance.between(0, 500'000), Act::multicast, node, size, 3'000'000 / busy / size + 1);
+            add(formed_us + chance.between(0, 500'000), Act::multicast, node, size, 3'000'000 / busy / size + 1);
     }
     std::ranges::stable_sort(plan.steps, {}, &Step::at_us);
     return plan;

@@ -109,6 +109,7 @@ private:
     std::uint64_t knet_generation_ = 0;
     std::uint32_t knet_network_ = 0;
     std::map<NodeId, Instant> parts_dropped_at_;    // by libknet, which has missed a restart of that node
+    Instant renewed_for_drops_at_;  // when it last set a link up anew after libknet had missed a restart
     Instant unlinked_until_;    // Availability does not count on this node before
 
     std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0, stopped_in_ = 0;
@@ -240,6 +241,7 @@ private:
     void run_knet(SimNode& n);
     void serve_knet(SimNode& n);
     void schedule_knet(SimNode& n);
+    void note_change_in_libknet(Duration lasting);
     bool may_blame_a_path(const SimNode& n);
     void await_libknet();
     void count_truth(Duration since_last);
@@ -297,6 +299,7 @@ private:
     std::vector<NodeId> quorate_before_;
     Instant last_step_at_{}, changed_at_{}, first_changed_at_ = kNever, put_off_until_{};
     Instant witness_awaited_at_;  // when a ring last did so
+    Instant lasts_from_;          // 2 T after libknet has last changed a link by itself
     Instant surveyed_at_{}, calm_from_{}, availability_due_ = kNever;
     bool over_ = false;      // the run is broken off
     bool ended_ = false;     // no more steps

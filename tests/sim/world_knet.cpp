@@ -79,7 +79,8 @@ bool World::on_order(SimNode& n, const knet::Order& order) {
     if (trace_ != 0) trace("node %u: knet: %s", n.id_, describe_order(order).c_str());
     if (std::holds_alternative<knet::RenewLink>(order)) {
         ++history_.figures.renewed;
-        promises_.has_to_last({});  // That is a change of the links.
+        note_change_in_libknet(kLinkReturnsWithin);
+        if (n.knet_ && n.knet_->mistaken() != 0) n.renewed_for_drops_at_ = queue_.now();
     }
     const auto* const limit = std::get_if<knet::LimitPackets>(&order);
     if (limit == nullptr || limit->bytes == 0 || limit->bytes == plan_.link.knet_mtu) return true;
@@ -90,6 +91,13 @@ bool World::on_order(SimNode& n, const knet::Order& order) {
             "at %lld ms node %u blames a path, and none of its own or of its ring has lately lost or repeated a packet",
             static_cast<long long>(queue_.now().ns / 1'000'000), n.id_);
     return true;
+}
+
+// A link on which libknet drops packets, or that is set up anew, has changed. So the 2 T of Progress begin again.
+void World::note_change_in_libknet(Duration lasting) {
+    lasts_from_ = std::max(lasts_from_, queue_.now() + lasting + longest_timeout_ * 2);
+    availability_due_ = std::min(availability_due_, std::max(lasts_from_, calm_from_ + longest_timeout_ * 2));
+    promises_.has_to_last({});
 }
 
 // A measurement uses the paths of its node, and a frame that is missed holds up the whole ring.
@@ -109,14 +117,14 @@ bool World::may_blame_a_path(const SimNode& n) {
 
 // libknet looks at its links five times a second, however short T is. So for the two ends of a link, a fault lasts until
 // libknet uses it again, also for long frames. And where packets are duplicated, a measurement that fails is a fault of
-// that link.
+// that link, as are the drops after a missed restart, whenever they begin.
 void World::await_libknet() {
     const Instant now = queue_.now();
     bool excepted = false;
     for (const auto& n : nodes_) {
         if (!n->knet_ || !runs(*n)) continue;
         const Instant failed = plan_.link.duplicate != 0 ? n->knet_->measurement_failed_at() : Instant{};
-        const Instant latest = std::max(calm_from_, failed) + kLinkReturnsWithin;
+        const Instant latest = std::max({calm_from_, failed, n->renewed_for_drops_at_}) + kLinkReturnsWithin;
         if (now > latest) continue;
         const Instant until = std::min(now + longest_timeout_, latest) + longest_timeout_;
         for (const auto& other : nodes_) {
@@ -146,6 +154,7 @@ void World::take_packet(SimNode& n, const Packet& packet) {
     ++history_.figures.mistaken;
     if (packet.parts > 1) n.parts_dropped_at_[packet.from] = queue_.now();
     network_.note_failure(packet.from, n.id_);  // Nobody can tell this loss from one on the path.
+    note_change_in_libknet({});
 }
 
 void World::on_packet(SimNode& n, const std::shared_ptr<const Packet>& packet) {

@@ -113,6 +113,7 @@ void World::judge_progress(Instant due) {
     const auto has_dead_link = [&](NodeId from) {
         return std::ranges::any_of(quorate, [&](NodeId to) { return from != to && network_.is_dead(from, to); });
     };
+    if (due < lasts_from_) return void(availability_due_ = std::min(availability_due_, lasts_from_));
     if (plan_.link.knet == 0 || std::ranges::none_of(quorate, has_dead_link)) promises_.has_to_last(std::move(quorate));
 }
 
