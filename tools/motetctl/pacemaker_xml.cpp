@@ -95,33 +95,6 @@ void erase(const Elements& elements) {
     for (const Element one : std::views::reverse(elements)) xmlUnlinkNode(writable(one)), xmlFreeNode(writable(one));
 }
 
-Element add_child(Element parent, const char* name, const std::string& id) {
-    const Element child = xmlNewChild(writable(parent), nullptr, reinterpret_cast<const xmlChar*>(name), nullptr);
-    set_property(child, "id", id);
-    return child;
-}
-
-// Its members no longer follow each other.
-void loosen(Element group) {
-    const std::string id = "motet-loose-" + property(group, "id");
-    const Element set = add_child(group, "meta_attributes", id);
-    set_property(set, "score", "INFINITY");
-    for (const char* name : {"ordered", "collocated"}) {
-        const Element pair = add_child(set, "nvpair", formatted("{}-{}", id, name));
-        set_property(pair, "name", name);
-        set_property(pair, "value", "false");
-    }
-}
-
-// The node stays allowed, as a cluster that is not symmetric needs it.
-void drop_preference(Element location) {
-    Elements scored = children(location, "rule");
-    scored.push_back(location);
-    for (const Element one : scored)
-        if (const std::string score = property(one, "score"); !score.empty() && !score.starts_with('-'))
-            set_property(one, "score", "0");
-}
-
 std::string text_of(const Result<Document>& document) {
     xmlChar* text = nullptr;
     int size = 0;
@@ -274,34 +247,35 @@ Result<std::string> without_failures(std::string_view xml) {
     return text_of(document);
 }
 
-Result<std::string> with_only_locations(std::string_view xml) {
+Result<std::string> as_fencers_read(std::string_view xml) {
     const Result<Document> document = parse_xml(xml, "cib");
     if (!document) return document.error();
-    constexpr std::array<std::string_view, 6> kSwitches{"standby",    "maintenance",        "maintenance-mode",
-                                                        "is-managed", "stop-all-resources", "placement-strategy"};
-    const Elements rules = descendants(root_of(document), "expression");
-    const auto is_switch = [&](const std::string& name) {
-        const auto reads = [&](Element rule) { return property(rule, "attribute") == name; };
-        return std::ranges::contains(kSwitches, name) && std::ranges::none_of(rules, reads);
-    };
-    Elements others = descendants(root_of(document));
-    std::erase_if(others, [&](Element one) {
-        if (is_named(one, "nvpair")) return !is_switch(property(one, "name"));
-        return !is_named(one, "rsc_colocation") && !is_named(one, "rsc_order") && !is_named(one, "tickets");
-    });
-    erase(others);
-    // A fencer knows of no granted ticket.
-    for (const Element one : descendants(root_of(document), "rsc_ticket")) set_property(one, "loss-policy", "stop");
-    for (const Element group : descendants(root_of(document), "group")) loosen(group);
-    // A fencer takes a negative score of a group or clone for a ban, however much the device within it likes the node.
-    // A tag, set, pattern or template may name such a device too.
-    std::set<std::string> outer;
-    for (const Element one : descendants(root_of(document)))
-        if (is_named(one, "group") || (is_named(one->parent, "resources") && !is_named(one, "template")))
-            outer.insert(property(one, "id"));
-    for (const Element one : descendants(root_of(document), "rsc_location"))
-        if (!outer.contains(property(one, "rsc"))) drop_preference(one);
+    erase(children(first_child(root_of(document), "status")));
+    erase(descendants(root_of(document), "rsc_colocation"));
     return text_of(document);
+}
+
+// The first score of a resource on a node is the sum of its locations. Later ones include what was decided meanwhile.
+// A fencer looks at the first instance of a clone, and takes a negative score of the device or of its group for a ban.
+Result<AllowedNodes> read_allowed_nodes(std::string_view xml, const Cib& cib) {
+    const Result<Document> document = parse_xml(xml, kToolResult);
+    if (!document) return document.error();
+    std::map<std::string, std::map<std::string, bool>> allows;
+    for (const Element one : descendants(root_of(document), "node_weight"))
+        allows[property(one, "id")].emplace(property(one, "node"), !property(one, "score").starts_with('-'));
+    std::set<std::string> stopped;
+    for (const Element one : descendants(root_of(document), "resource"))
+        if (const std::string id = property(one, "id"); strcasecmp(property(one, "target_role").c_str(), "stopped") == 0)
+            stopped.insert(id.substr(0, id.find(':')));
+    AllowedNodes out;
+    for (const Cib::Primitive& device : cib.primitives) {
+        if (device.standard != "stonith" || stopped.contains(device.id)) continue;
+        const std::string instance = cib.copied.contains(device.id) ? ":0" : "";
+        const std::map<std::string, bool>& of_group = allows[device.group + instance];
+        for (const auto& [node, allowed] : allows[device.id + instance])
+            if (allowed && (!of_group.contains(node) || of_group.at(node))) out[device.id].insert(node);
+    }
+    return out;
 }
 
 // crm_simulate's own --node-down is an orderly stop, and its --node-fail leaves the node in the ring.

@@ -2,6 +2,7 @@
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -87,8 +88,12 @@ Result<Cib> read_cib(std::string_view xml);
 Result<std::string> without_failures(std::string_view xml);
 // That CIB as the coordinator has it when these nodes have fallen silent.
 Result<std::string> without_nodes(std::string_view xml, const std::vector<std::string>& names, bool quorate);
-// That CIB, changed so that the scheduler starts a device only on a node whose fencer has it without a start.
-Result<std::string> with_only_locations(std::string_view xml);
+// That CIB without the status and the colocations, which a fencer ignores when it decides which devices it has.
+Result<std::string> as_fencers_read(std::string_view xml);
+// For each fence device the nodes whose fencers have it without a start, from the scores that crm_simulate shows for such a
+// CIB.
+using AllowedNodes = std::map<std::string, std::set<std::string>>;
+Result<AllowedNodes> read_allowed_nodes(std::string_view xml, const Cib& cib);
 // From crm_mon or crm_simulate. Of a simulation, it is the status before the transition.
 Result<ClusterStatus> read_status(std::string_view xml);
 Result<OperationHistory> read_operations(std::string_view xml);

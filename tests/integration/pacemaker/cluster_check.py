@@ -154,6 +154,20 @@ CASES = {
         devices=f'<group id="all">{device("power", ALL)}</group>',
         more="".join(place("all", n, "-10") + place("power", n) for n in (1, 2)) + place("power", 3, "1000"),
     ),
+    "device-disliked-in-a-liked-group": Case(
+        {"n3": "attention"},
+        1,
+        devices=GROUPED_DEVICE,
+        more="".join(place("all", n, "100") + place("power", n, "-50") for n in (1, 2)) + place("all", 3, "1000"),
+    ),
+    "device-with-two-scores-in-a-group": Case(
+        {"n3": "survived"},
+        0,
+        devices=GROUPED_DEVICE,
+        more="".join(place("power", n, "100") + place("power", n, "-50").replace('id="', 'id="less-') for n in (1, 2))
+        + place("all", 3, "1000"),
+    ),
+    "device-banned-within-its-clone": Case({"n1": "survived"}, 0, on=2, devices=CLONED_DEVICE, more=only_on_n1("power")),
     "device-runs-here": Case({"n1": "accepted"}, 0, on=1, more=place("power", 1)),
     "device-runs-elsewhere": Case({"n1": "survived"}, 0, on=1, more=place("power", 2)),
     "level-lacks-node": Case({"n3": "attention"}, 1, devices=device("power", ALL) + device("spare", "n1 n2"), levels=level(1, "spare")),

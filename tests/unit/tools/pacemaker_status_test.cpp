@@ -129,6 +129,16 @@ TEST(PacemakerXml, AllToolsAndVersionsTellTheSameStatus) {
     }
 }
 
+// The group g is stopped, but q in it is started. It likes n1 by 100, and q dislikes n1 by 50. The clone of r dislikes n1,
+// and Pacemaker ignores the ban of r itself from n2.
+TEST(PacemakerXml, TheFirstScoresOfADeviceAndOfItsGroupSayWhichFencersHaveIt) {
+    const Cib cib = readable(read_cib(captured("scores-cib")));
+    for (const std::string name : {"scores-2.1", "scores-3.0"})
+        EXPECT_EQ(readable(read_allowed_nodes(captured(name), cib)),
+                  (AllowedNodes{{"p", {"n1", "n2"}}, {"q", {"n2"}}, {"r", {"n2"}}}))
+            << name;
+}
+
 TEST(PacemakerXml, ReadsListsOfAnyLength) {
     EXPECT_EQ(readable(read_matches("<node id='far'/>")), Words{"far"});
     EXPECT_EQ(

@@ -82,23 +82,16 @@ std::vector<Result<std::string>> cibs_for(const std::vector<Row>& rows, const st
 
 // A fencer has the devices that run on its node. It also has those that its own reading of the constraints allows there,
 // as in a standby. It does not get others in time, though the scheduler would start them.
-void find_usable_devices(std::vector<Result<Managed>>& outcomes, const std::vector<Result<std::string>>& cibs,
-                         const Managed& now, std::size_t devices) {
-    std::vector<Result<std::string>> freed;
-    std::vector<Managed*> lacking;
-    for (std::size_t i = 1; i < outcomes.size(); ++i) {
-        if (!outcomes[i]) continue;
-        Managed& then = *outcomes[i];
-        const auto is_left = [&](NodeId node) { return then.online.contains(node); };
-        std::erase_if(then.devices, [&](const auto& device) {
-            return !now.devices.contains(device.first) || std::ranges::none_of(now.devices.at(device.first), is_left);
-        });
-        if (then.devices.size() >= devices) continue;
-        lacking.push_back(&then);
-        freed.push_back(tools::with_only_locations(*cibs[i]));
-    }
-    for (auto [then, without] : std::views::zip(lacking, tools::outcomes_of(freed, kSchedulerLimit)))
-        if (without) then->devices.merge(without->devices);
+void find_usable_devices(Result<Managed>& then, const Managed& now, const Result<tools::AllowedNodes>& allowed) {
+    if (then && !allowed) then = allowed.error();
+    if (!then) return;
+    const auto is_left = [&](NodeId node) { return then->online.contains(node); };
+    std::erase_if(then->devices, [&](const auto& device) {
+        return !now.devices.contains(device.first) || std::ranges::none_of(now.devices.at(device.first), is_left);
+    });
+    for (const auto& [device, names] : *allowed)
+        for (const auto& [node, name] : then->online)
+            if (names.contains(name)) then->devices[device].insert(node);
 }
 
 Result<Managed> status_now(const change::Seen& seen) {
@@ -123,9 +116,9 @@ void ask_pacemaker(const change::Seen& seen, Report& report) {
     if (cib) {
         auto fencer =
             std::async(std::launch::async, [&] { tools::is_fencing_off(*cib) ? void() : ask_fencer(*cib, pacemaker); });
-        const std::vector<Result<std::string>> cibs = cibs_for(report.rows, *xml, *cib);
-        outcomes = tools::outcomes_of(cibs, kSchedulerLimit);
-        find_usable_devices(outcomes, cibs, *now, tools::devices_in(*cib).size());
+        outcomes = tools::outcomes_of(cibs_for(report.rows, *xml, *cib), kSchedulerLimit);
+        const Result<tools::AllowedNodes> allowed = tools::nodes_allowed_for_devices(xml, *cib, kSchedulerLimit);
+        for (Result<Managed>& then : outcomes | std::views::drop(1)) find_usable_devices(then, *now, allowed);
         now->maintenance = tools::is_true(cib->options, "maintenance-mode");
         tools::find_given_up(*now, kSchedulerLimit);
         fencer.get();

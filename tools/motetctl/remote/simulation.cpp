@@ -57,21 +57,29 @@ void find_given_up(change::Managed& now, std::chrono::seconds limit) {
     now.given_up = suspects;
 }
 
-std::set<std::string> devices_tied_to(NodeId node, const std::vector<FenceDevice>& devices, const change::Managed& now,
-                                      std::size_t nodes, std::chrono::seconds limit) {
+Result<AllowedNodes> nodes_allowed_for_devices(const Result<std::string>& xml, const Cib& cib, std::chrono::seconds limit) {
+    const Result<std::string> input = xml ? as_fencers_read(*xml) : xml;
+    if (!input) return input.error();
+    const Outcome scores = run_all(
+        {{{"/usr/sbin/crm_simulate", "--xml-pipe", "--run", "--show-scores", "--output-as=xml"}, *input}}, limit)[0];
+    if (scores.status != 0) return Error{"crm_simulate: " + scores.complaint()};
+    return read_allowed_nodes(scores.output, cib);
+}
+
+std::set<std::string> devices_tied_to(NodeId node, const Cib& cib, const change::Managed& now, std::size_t nodes,
+                                      std::chrono::seconds limit) {
+    if (now.online.size() != nodes || !now.online.contains(node)) return {};
     std::set<std::string> tied;
-    for (const FenceDevice& one : devices) {
+    for (const FenceDevice& one : devices_in(cib)) {
         const bool runs_elsewhere = now.devices.contains(one.id) && now.devices.at(one.id) != NodeIds{node};
-        if (!runs_elsewhere && one.may_serve(now.online.contains(node) ? now.online.at(node) : "") &&
-            !now.failed_devices.contains(one.id))
+        if (!runs_elsewhere && one.may_serve(now.online.at(node)) && !now.failed_devices.contains(one.id))
             tied.insert(one.id);
     }
-    if (tied.empty() || now.online.size() != nodes || !now.online.contains(node)) return {};
-    Result<std::string> cib = tool({"cibadmin", "--query"}, limit);
-    if (cib) cib = with_only_locations(*cib);
-    const Result<change::Managed> then =
-        outcomes_of({cib ? without_nodes(*cib, {now.online.at(node)}, true) : cib}, limit)[0];
-    std::erase_if(tied, [&](const std::string& device) { return !then || then->devices.contains(device); });
+    if (tied.empty()) return {};
+    Result<AllowedNodes> allowed = nodes_allowed_for_devices(tool({"cibadmin", "--query"}, limit), cib, limit);
+    if (!allowed) return {};
+    for (const auto& [id, name] : now.online)
+        if (id != node) std::erase_if(tied, [&](const std::string& device) { return (*allowed)[device].contains(name); });
     return tied;
 }
 

@@ -13,8 +13,11 @@ std::vector<Result<change::Managed>> outcomes_of(const std::vector<Result<std::s
 // Fills in `given_up`, and leaves in `failed_devices` only those that Pacemaker has given up too.
 void find_given_up(change::Managed& now, std::chrono::seconds limit);
 
+// Which fencers have each device although it does not run on their node. `xml` is the text of `cib`.
+Result<AllowedNodes> nodes_allowed_for_devices(const Result<std::string>& xml, const Cib& cib, std::chrono::seconds limit);
+
 // The fence devices for this node that no other node may use, although all are online.
-std::set<std::string> devices_tied_to(NodeId node, const std::vector<FenceDevice>& devices, const change::Managed& now,
-                                      std::size_t nodes, std::chrono::seconds limit);
+std::set<std::string> devices_tied_to(NodeId node, const Cib& cib, const change::Managed& now, std::size_t nodes,
+                                      std::chrono::seconds limit);
 
 }  // namespace motet::ctl::pacemaker

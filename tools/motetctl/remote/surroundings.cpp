@@ -102,8 +102,7 @@ void examine_with(const Result<pacemaker::Cib>& read, const Invocation& invocati
     const change::Managed managed = seen.managed.value_or(change::Managed());
     pacemaker::Unfit unfit{managed.failed_devices, managed.online.contains(seen.id) ? managed.online.at(seen.id) : "", {}};
     if (pacemaker::needs_devices(cib))
-        unfit.tied =
-            pacemaker::devices_tied_to(seen.id, pacemaker::devices_in(cib), managed, seen.loaded.nodes().size(), limit);
+        unfit.tied = pacemaker::devices_tied_to(seen.id, cib, managed, seen.loaded.nodes().size(), limit);
     seen.fencers = pacemaker::fencers_of(nodes, cib, unfit, limit);
 }
 

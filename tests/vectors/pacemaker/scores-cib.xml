@@ -1,0 +1,5 @@
+<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0" have-quorum="1"><configuration><crm_config/><nodes><node id="1" uname="n1"><instance_attributes id="sb"><nvpair id="sb1" name="standby" value="on"/></instance_attributes></node><node id="2" uname="n2"/></nodes><resources>
+<primitive id="p" class="stonith" type="fence_x"/>
+<group id="g"><meta_attributes id="m"><nvpair id="mm" name="target-role" value="Stopped"/></meta_attributes><primitive id="a" class="ocf" provider="heartbeat" type="Dummy"/><primitive id="q" class="stonith" type="fence_x"><meta_attributes id="m2"><nvpair id="mm2" name="target-role" value="Started"/></meta_attributes></primitive></group>
+<clone id="c"><group id="h"><primitive id="r" class="stonith" type="fence_x"/></group></clone>
+</resources><constraints><rsc_location id="l1" rsc="g" node="n1" score="100"/><rsc_location id="l2" rsc="q" node="n1" score="-50"/><rsc_location id="l3" rsc="r" node="n2" score="-INFINITY"/><rsc_location id="l4" rsc="c" node="n1" score="-7"/></constraints></configuration><status/></cib>
