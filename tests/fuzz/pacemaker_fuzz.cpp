@@ -10,6 +10,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     MOTET_ASSERT(cib + status + operations <= 1, "one text is several kinds of document");
     (void)read_matches(xml);
     (void)read_devices(xml);
+    (void)read_steps(xml);
     (void)as_fencers_read(xml);
     Cib with_device;
     with_device.primitives = {{"power", "stonith", "", "", {}}};

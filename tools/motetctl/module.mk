@@ -31,6 +31,7 @@ tools_libmotetctl_la_SOURCES += tools/motetctl/change/quorum_rule.cpp tools/mote
 	tools/motetctl/change/transition.cpp tools/motetctl/change/transition.h \
 	tools/motetctl/remote/messages.cpp tools/motetctl/remote/messages.h \
 	tools/motetctl/remote/pacemaker_status.cpp tools/motetctl/remote/pacemaker_status.h \
+	tools/motetctl/remote/transition.cpp tools/motetctl/remote/transition.h \
 	tools/motetctl/remote/fencing.cpp tools/motetctl/remote/fencing.h \
 	tools/motetctl/confdb/text.cpp tools/motetctl/confdb/text.h tools/motetctl/view/own_values.cpp tools/motetctl/view/own_values.h \
 	tools/motetctl/change/silent_files.cpp tools/motetctl/change/silent_files.h \

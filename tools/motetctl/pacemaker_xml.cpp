@@ -207,11 +207,10 @@ std::map<std::string, Cib::Copied> copied_in(Element resources, PairReader& pair
     return out;
 }
 
-ClusterStatus::Resource resource_in(Element element) {
+ClusterStatus::Resource resource_in(Element element, Element node) {
     const auto is = [&](const char* state) { return property(element, state) == "true"; };
     Element bundle = element;
     while (bundle->type == XML_ELEMENT_NODE && !is_named(bundle, "bundle")) bundle = bundle->parent;
-    const Element node = first_child(element, "node");
     return {.id = property(element, "id"),
             .agent = property(element, "resource_agent"),
             .role = property(element, "role"),
@@ -341,11 +340,33 @@ Result<ClusterStatus> read_status(std::string_view xml) {
                              .standby = is("standby"),
                              .unclean = is("unclean")});
     }
-    for (const Element one : descendants(first_child(status, "resources"), "resource"))
-        out.resources.push_back(resource_in(one));
+    for (const Element one : descendants(first_child(status, "resources"), "resource")) {
+        out.resources.push_back(resource_in(one, first_child(one, "node")));
+        // Of a resource that runs several times, the scheduler may stop any.
+        for (const Element node : children(simulated != nullptr ? one : nullptr, "node") | std::views::drop(1))
+            out.resources.push_back(resource_in(one, node));
+    }
     for (const Element one : children(first_child(status, "failures"), "failure")) {
         const std::string key = property(one, "op_key"), action = property(one, "task");  // as in db_start_0
         out.failures.push_back({key.substr(0, key.rfind(formatted("_{}_", action))), action});
+    }
+    return out;
+}
+
+// The fencing of a guest is only a pseudo event, and unfencing is a fencing with the action "on".
+Result<std::vector<Step>> read_steps(std::string_view xml) {
+    const Result<Document> document = parse_xml(xml, "transition_graph");
+    if (!document) return document.error();
+    std::vector<Step> out;
+    for (const Element synapse : children(root_of(document), "synapse")) {
+        for (const Element one : children(first_child(synapse, "action_set"))) {
+            const std::string operation = property(one, "operation");
+            const bool fences =
+                operation == "stonith" && property(first_child(one, "attributes"), "CRM_meta_stonith_action") != "on";
+            if (fences || is_named(one, "rsc_op"))
+                out.push_back({operation, property(first_child(one, "primitive"), "id"), property(one, "on_node_uuid"),
+                               property(one, "on_node")});
+        }
     }
     return out;
 }

@@ -73,6 +73,11 @@ struct ClusterStatus {
     std::vector<Failure> failures;  // until they are cleaned up, or expire
 };
 
+// What the scheduler has decided to do on a node. A fencing has no resource.
+struct Step {
+    std::string operation, resource, node_id, node_name;
+};
+
 // The status section of the CIB.
 struct OperationHistory {
     std::map<std::string, std::string> transitions;  // for each operation on each node, the one that has last run it
@@ -96,6 +101,8 @@ using AllowedNodes = std::map<std::string, std::set<std::string>>;
 Result<AllowedNodes> read_allowed_nodes(std::string_view xml, const Cib& cib);
 // From crm_mon or crm_simulate. Of a simulation, it is the status before the transition.
 Result<ClusterStatus> read_status(std::string_view xml);
+// From a transition graph, which has only what can be done.
+Result<std::vector<Step>> read_steps(std::string_view xml);
 Result<OperationHistory> read_operations(std::string_view xml);
 // The ids of the elements that cibadmin has found for an XPath.
 Result<std::vector<std::string>> read_matches(std::string_view xml);

@@ -4,8 +4,10 @@
 
 #include <sstream>
 
+#include "libs/base/format.h"
 #include "tests/vectors/load.h"
 #include "tools/motetctl/remote/fencing.h"
+#include "tools/motetctl/remote/transition.h"
 
 namespace motet::ctl::pacemaker {
 namespace {
@@ -137,6 +139,50 @@ TEST(PacemakerXml, TheFirstScoresOfADeviceAndOfItsGroupSayWhichFencersHaveIt) {
         EXPECT_EQ(readable(read_allowed_nodes(captured(name), cib)),
                   (AllowedNodes{{"p", {"n1", "n2"}}, {"q", {"n2"}}, {"r", {"n2"}}}))
             << name;
+}
+
+TEST(PacemakerStatus, AfterATransitionEachResourceIsWhereItsStepsLeaveIt) {
+    const ClusterStatus before = readable(read_status(R"(<pacemaker-result><cluster_status><nodes>
+        <node name="a" id="1" online="true"/> <node name="b" id="2" online="true"/> <node name="c" id="3" unclean="true"/>
+        </nodes><resources>
+        <resource id="web" role="Started" active="true"><node name="c" id="3"/></resource>
+        <resource id="banned" role="Started" active="true"><node name="c" id="3"/></resource>
+        <resource id="vm" role="Started" active="true"><node name="a" id="1"/></resource>
+        <resource id="twice" role="Started" active="true"><node name="a" id="1"/><node name="b" id="2"/></resource>
+        <resource id="db" role="Promoted" active="true"><node name="a" id="1"/></resource>
+        <resource id="db" role="Unpromoted" active="true" failed="true"><node name="b" id="2"/></resource>
+        <resource id="ip:0" role="Started" active="true"><node name="a" id="1"/></resource>
+        <resource id="ip:1" role="Started" active="true"><node name="a" id="1"/></resource>
+        </resources></cluster_status></pacemaker-result>)"));
+    std::string graph = "<transition_graph>";
+    const auto add = [&](const char* kind, const char* operation, int node, const std::string& inner) {
+        graph += formatted(
+            "<synapse><action_set><{0} operation='{1}' on_node='{2}' on_node_uuid='{3}'>{4}</{0}>"
+            "</action_set></synapse>",
+            kind, operation, static_cast<char>('a' + node - 1), node, inner);
+    };
+    for (const auto& [operation, resource, node] : {std::tuple("promote", "db", 2),
+                                                    {"start", "db", 2},
+                                                    {"stop", "db", 2},
+                                                    {"demote", "db", 1},
+                                                    {"start", "web", 1},
+                                                    {"migrate_to", "vm", 1},
+                                                    {"migrate_from", "vm", 2},
+                                                    {"stop", "vm", 1},
+                                                    {"stop", "twice", 1},
+                                                    {"stop", "ip:1", 1},
+                                                    {"start", "ip:1", 2},
+                                                    {"monitor", "banned", 1}})
+        add("rsc_op", operation, node, formatted("<primitive id='{}'/>", resource));
+    add("crm_event", "stonith", 1, "<attributes CRM_meta_stonith_action='on'/>");
+    add("crm_event", "stonith", 3, "<attributes CRM_meta_stonith_action='reboot'/>");
+    const change::Managed after = status_in(after_steps(before, readable(read_steps(graph + "</transition_graph>"))));
+    EXPECT_EQ(after.online, (decltype(after.online){{1, "a"}, {2, "b"}}));
+    EXPECT_TRUE(after.unclean.empty());
+    EXPECT_EQ(after.instances,
+              (decltype(after.instances){
+                  {"db", {1, 2}}, {"ip", {1, 2}}, {"the primary of db", {2}}, {"twice", {2}}, {"vm", {2}}, {"web", {1}}}));
+    EXPECT_EQ(after.stopped, std::set<std::string>{"banned"});
 }
 
 TEST(PacemakerXml, ReadsListsOfAnyLength) {

@@ -6,29 +6,38 @@
 #include "tools/motetctl/files.h"
 #include "tools/motetctl/remote/pacemaker_status.h"
 #include "tools/motetctl/remote/pacemaker_tools.h"
+#include "tools/motetctl/remote/transition.h"
 
 namespace motet::ctl::pacemaker {
+namespace {
 
-// In two calls, as Pacemaker 3.0 can leave the outcome out of the XML of a simulation.
+Result<change::Managed> outcome_of(const Outcome& run, const std::string& graph_file) {
+    if (run.status != 0) return Error{"crm_simulate: " + run.complaint()};
+    const Result<ClusterStatus> before = read_status(run.output);
+    const Result<std::string> graph = before ? read_file(graph_file, kOutputMax) : before.error();
+    const Result<std::vector<Step>> steps = graph ? read_steps(*graph) : graph.error();
+    if (!steps) return steps.error();
+    return status_in(after_steps(*before, *steps));
+}
+
+}  // namespace
+
+// crm_simulate could play the steps too, but it copies the whole CIB for each, which takes seconds in a large cluster.
 std::vector<Result<change::Managed>> outcomes_of(const std::vector<Result<std::string>>& cibs, std::chrono::seconds limit) {
     const Scratch scratch;
     if (scratch.path().empty()) return {cibs.size(), Error{"no temporary folder can be made"}};
-    std::vector<Program> simulations, readings;
-    for (const Result<std::string>& cib : cibs) {
-        const std::string saved = formatted("{}/{}.xml", scratch.path(), simulations.size());
-        simulations.push_back(
-            {{"/usr/sbin/crm_simulate", "--xml-pipe", "--simulate", "--quiet", "--save-output=" + saved}, cib ? *cib : ""});
-        readings.push_back({{"/usr/sbin/crm_simulate", "--xml-file=" + saved, "--output-as=xml"}});
-    }
-    const std::vector<Outcome> simulated = run_all(simulations, limit), read = run_all(readings, limit);
+    const auto graph_file = [&](std::size_t i) { return formatted("{}/{}.xml", scratch.path(), i); };
+    std::vector<Program> schedulers;
+    schedulers.reserve(cibs.size());
+    for (std::size_t i = 0; i < cibs.size(); ++i)
+        schedulers.push_back(
+            {{"/usr/sbin/crm_simulate", "--xml-pipe", "--run", "--output-as=xml", "--save-graph=" + graph_file(i)},
+             cibs[i] ? *cibs[i] : ""});
+    const std::vector<Outcome> runs = run_all(schedulers, limit);
     std::vector<Result<change::Managed>> out;
-    for (std::size_t i = 0; i < cibs.size(); ++i) {
-        const Outcome& last = simulated[i].status != 0 ? simulated[i] : read[i];
-        const Result<ClusterStatus> status = !cibs[i]           ? cibs[i].error()
-                                             : last.status != 0 ? Error{"crm_simulate: " + last.complaint()}
-                                                                : read_status(last.output);
-        out.push_back(status ? Result<change::Managed>(status_in(*status)) : status.error());
-    }
+    out.reserve(cibs.size());
+    for (std::size_t i = 0; i < cibs.size(); ++i)
+        out.push_back(cibs[i] ? outcome_of(runs[i], graph_file(i)) : cibs[i].error());
     return out;
 }
 
