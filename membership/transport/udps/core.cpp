@@ -126,7 +126,8 @@ void Core::add_burst(const Waiting& head, std::uint32_t length, std::uint32_t se
     Peer& p = *peers_[peer];
     if (!p.knows_us) return;  // it could not open it
     if (p.left_out && head.to == kToAll) return;
-    if (head.for_members && !std::ranges::binary_search(members_, p.id)) return;
+    const bool member = std::ranges::binary_search(members_, p.id);
+    if (head.for_members && !member) return;
     if (config_.mode == Mode::passive)
         if (const std::uint8_t best = best_link(p); best != kBestLink) return add_over(head, length, segment, peer, best);
     if (config_.mode == Mode::rr)
@@ -135,10 +136,11 @@ void Core::add_burst(const Waiting& head, std::uint32_t length, std::uint32_t se
             if (p.links[p.turn] && p.links[p.turn]->path.up() && !p.links[p.turn]->path.doubtful(now_))
                 return add_over(head, length, segment, peer, p.turn);
         }
-    // Every link that is up, and if none is, every one that may be.
+    // Every link that is up, and if none is, every one that may be. A member may get frames though none of its answers
+    // arrives, and its ring then works as long as it gets the token.
     const bool any = std::any_of(p.links.begin(), p.links.end(), [](const auto& l) { return l && l->path.up(); });
     for (std::uint8_t link = 0; link < kLinksMax; ++link)
-        if (p.links[link] && (any ? p.links[link]->path.up() : p.links[link]->path.hopeful(now_)))
+        if (p.links[link] && (any ? p.links[link]->path.up() : member || p.links[link]->path.hopeful(now_)))
             add_over(head, length, segment, peer, link);
 }
 

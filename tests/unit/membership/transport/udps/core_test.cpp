@@ -112,6 +112,21 @@ TEST_F(Udps, WhatIsSaidAtTheStartIsHeardAtOnce) {
     EXPECT_EQ(nodes_[3].frames.size(), 1u);
 }
 
+TEST_F(Udps, OnlyAMemberGetsFramesThoughNothingComesFromIt) {
+    start_all();
+    nodes_[1].core->multicast_to(std::array<NodeId, 2>{1, 2}, frame(1));
+    wires_.cut = {{2, 1, 0}, {3, 1, 0}};
+    pass(seconds(6));
+    ASSERT_FALSE(up(1, 2, 0) || up(1, 3, 0));
+    for (const NodeId id : {2U, 3U}) {
+        nodes_[id].frames.clear();
+        nodes_[1].core->unicast(id, frame(2));
+    }
+    pass(milliseconds(3));
+    EXPECT_EQ(nodes_[2].frames, std::vector<Bytes>{frame(2)});
+    EXPECT_TRUE(nodes_[3].frames.empty());
+}
+
 TEST_F(Udps, MeetsThroughHeavyLoss) {
     wires_.loss_permille = 400;
     for (NodeId id = 1; id <= kNodes; ++id) start(id);
