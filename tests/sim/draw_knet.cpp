@@ -46,7 +46,7 @@ private:
         if (chance_.percent(50)) {
             use_default_token();
             plan_.link.delay_us = number(5'000, 100'000);
-            pass(timeout_us_);
+            pass(2 * timeout_us_);  // On such lines a start can take all the time that Availability gives it.
         }
         keep(up_to(plan_.nodes), now_us_);
         traffic(number(4, 40));
