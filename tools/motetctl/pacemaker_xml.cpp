@@ -95,6 +95,26 @@ void erase(const Elements& elements) {
     for (const Element one : std::views::reverse(elements)) xmlUnlinkNode(writable(one)), xmlFreeNode(writable(one));
 }
 
+// Rules have no negation, so the worst is that all of this holds in a ban, and none of it in a preference.
+void assume_worst(Element location, Element rule, Doubt doubt) {
+    const bool attributes = doubt == Doubt::dates_and_attributes;
+    if (attributes && xmlUnsetProp(writable(rule), reinterpret_cast<const xmlChar*>("score-attribute")) == 0)
+        set_property(rule, "score", "-INFINITY");
+    const bool bans = property(property(location, "score").empty() ? rule : location, "score").starts_with('-');
+    Elements changing = descendants(rule);
+    std::erase_if(changing, [&](Element one) {
+        const bool is_fixed = std::ranges::contains(std::array{"#uname", "#id", "#kind"}, property(one, "attribute"));
+        return !is_named(one, "date_expression") && !(attributes && is_named(one, "expression") && !is_fixed);
+    });
+    for (const Element one : changing) {
+        const Element constant = xmlNewChild(one->parent, nullptr, reinterpret_cast<const xmlChar*>("expression"), nullptr);
+        set_property(constant, "id", property(one, "id"));
+        set_property(constant, "attribute", "#uname");
+        set_property(constant, "operation", bans ? "defined" : "not_defined");
+    }
+    erase(changing);
+}
+
 std::string text_of(const Result<Document>& document) {
     xmlChar* text = nullptr;
     int size = 0;
@@ -198,8 +218,12 @@ std::map<std::string, Cib::Copied> copied_in(Element resources, PairReader& pair
         Pairs meta;
         pairs.add(meta, top);
         const auto promotes = [](Element one) { return std::atoi(property(one, "promoted-max").c_str()) > 0; };
-        const Cib::Copied copied{property(top, "id"), is_named(top, "master") || is_true(meta, "promotable") ||
-                                                          std::ranges::any_of(children(top), promotes)};
+        const Cib::Copied copied{
+            property(top, "id"),
+            is_named(top, "master") || is_true(meta, "promotable") || std::ranges::any_of(children(top), promotes),
+            meta.contains("globally-unique")
+                ? is_true(meta, "globally-unique")
+                : meta.contains("clone-node-max") && std::atoi(meta.lower_bound("clone-node-max")->second.c_str()) > 1};
         out[copied.id] = copied;
         for (const Element one : descendants(top))
             if (is_named(one, "primitive") || is_named(one, "group")) out[property(one, "id")] = copied;
@@ -246,11 +270,13 @@ Result<std::string> without_failures(std::string_view xml) {
     return text_of(document);
 }
 
-Result<std::string> as_fencers_read(std::string_view xml) {
+Result<std::string> as_fencers_read(std::string_view xml, Doubt doubt) {
     const Result<Document> document = parse_xml(xml, "cib");
     if (!document) return document.error();
     erase(children(first_child(root_of(document), "status")));
     erase(descendants(root_of(document), "rsc_colocation"));
+    for (const Element location : descendants(root_of(document), "rsc_location"))
+        for (const Element rule : children(location, "rule")) assume_worst(location, rule, doubt);
     return text_of(document);
 }
 
@@ -269,6 +295,9 @@ Result<AllowedNodes> read_allowed_nodes(std::string_view xml, const Cib& cib) {
     AllowedNodes out;
     for (const Cib::Primitive& device : cib.primitives) {
         if (device.standard != "stonith" || stopped.contains(device.id)) continue;
+        // Without a start, the fencer adds the number of the instance to the name, and a level does not find it.
+        const auto names_it = [&](const Cib::Level& level) { return std::ranges::contains(level.devices, device.id); };
+        if (cib.copied.contains(device.id) && std::ranges::any_of(cib.levels, names_it)) continue;
         const std::string instance = cib.copied.contains(device.id) ? ":0" : "";
         const std::map<std::string, bool>& of_group = allows[device.group + instance];
         for (const auto& [node, allowed] : allows[device.id + instance])

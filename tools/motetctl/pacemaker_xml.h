@@ -1,5 +1,6 @@
 // The XML of Pacemaker 2.1 and 3, as structs. An error says why a text is not the document that was expected.
 #pragma once
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -32,7 +33,7 @@ struct Cib {
     // The clone or bundle around a resource.
     struct Copied {
         std::string id;
-        bool promotable = false;
+        bool promotable = false, unique = false;
     };
     // One way to fence the nodes that it names, by one of the first three fields. It needs all its devices.
     struct Level {
@@ -94,7 +95,9 @@ Result<std::string> without_failures(std::string_view xml);
 // That CIB as the coordinator has it when these nodes have fallen silent.
 Result<std::string> without_nodes(std::string_view xml, const std::vector<std::string>& names, bool quorate);
 // That CIB without the status and the colocations, which a fencer ignores when it decides which devices it has.
-Result<std::string> as_fencers_read(std::string_view xml);
+// It decides again only when resources or constraints change. So what may have changed since is taken at its worst.
+enum class Doubt : std::uint8_t { dates, dates_and_attributes };
+Result<std::string> as_fencers_read(std::string_view xml, Doubt doubt);
 // For each fence device the nodes whose fencers have it without a start, from the scores that crm_simulate shows for such a
 // CIB.
 using AllowedNodes = std::map<std::string, std::set<std::string>>;

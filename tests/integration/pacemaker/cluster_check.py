@@ -92,6 +92,17 @@ def standby(*numbers: int) -> Callable[[Fenced], object]:
     return each(*(runs("crm_standby", f"--node=n{number}", "--update=on") for number in numbers))
 
 
+def expired_bans(site: Fenced) -> None:
+    for number in (2, 3):
+        site.nodes[1].must("crm_resource", "--ban", "--resource=power", f"--node=n{number}", "--lifetime=PT4S")
+    time.sleep(6)
+    site.settle()
+
+
+def gets_attribute(*numbers: int) -> Callable[[Fenced], object]:
+    return each(*(runs("crm_attribute", f"--node=n{number}", "--name=ipmi", "--update=yes") for number in numbers))
+
+
 def level(index: int, devices: str) -> str:
     return f'<fencing-level id="level-{index}" target-pattern="n.*" index="{index}" devices="{devices}"/>'
 
@@ -107,6 +118,7 @@ OWN_DEVICES = {
 TWO_DEVICES = device("power", ALL) + device("spare", ALL)
 CLONED_DEVICE = f'<clone id="all">{device("power", ALL)}</clone>'
 UNIQUE = pairs("meta_attributes", "all", {"globally-unique": "true"})
+UNIQUE_DEVICE = CLONED_DEVICE.replace("</clone>", f"{UNIQUE}</clone>")
 GROUPED_DEVICE = f'<group id="all">{service("first")}{device("power", ALL)}</group>'
 TICKET = '<rsc_ticket id="site" rsc="power" ticket="A" loss-policy="stop"/>'
 GRANT = runs("crm_ticket", "--ticket=A", "--grant", "--force")
@@ -114,6 +126,10 @@ FOLLOW = runs("motetctl", "witness", "follow", "web")
 STOP = ("crm_resource", "--meta", "--set-parameter=target-role", "--parameter-value=Stopped", "--resource")
 UNMANAGE = ("crm_resource", "--meta", "--set-parameter=is-managed", "--parameter-value=false", "--resource")
 BAN = ("crm_resource", "--ban", "--resource=web")
+BY_ATTRIBUTE = (
+    '<rsc_location id="away" rsc="power"><rule id="rule" score="-INFINITY"><expression id="lacks" attribute="ipmi" '
+    'operation="not_defined"/><expression id="other" attribute="#uname" operation="ne" value="{0}"/></rule></rsc_location>'
+)
 ROOMS = {"nodes": 4, "rooms": ("n1,n2",)}
 DATABASE = {"services": service("web") + database("db"), "more": place("db-clone", 3, role="Promoted")}
 CASES = {
@@ -168,6 +184,17 @@ CASES = {
         + place("all", 3, "1000"),
     ),
     "device-banned-within-its-clone": Case({"n1": "survived"}, 0, on=2, devices=CLONED_DEVICE, more=only_on_n1("power")),
+    "device-bans-expired": Case({"n1": "attention"}, 1, health="no-fence-device", on=1, more=place("power", 1), then=expired_bans),
+    "device-allowed-too-late": Case({"n3": "attention"}, 1, more=place("power", 3) + BY_ATTRIBUTE.format("n3"), then=gets_attribute(1, 2)),
+    "cloned-device-in-a-level": Case(
+        {"n3": "attention"},
+        1,
+        devices=CLONED_DEVICE.replace("</clone>", pairs("meta_attributes", "all", {"clone-max": 1}) + "</clone>"),
+        more=place("all", 3),
+        levels=level(1, "power"),
+    ),
+    "running-clone-in-a-level": Case({"n3": "survived"}, 0, devices=CLONED_DEVICE, levels=level(1, "power")),
+    "unique-device-in-a-level": Case({"n3": "attention"}, 1, health="no-fence-device", devices=UNIQUE_DEVICE, levels=level(1, "power")),
     "device-runs-here": Case({"n1": "accepted"}, 0, on=1, more=place("power", 1)),
     "device-runs-elsewhere": Case({"n1": "survived"}, 0, on=1, more=place("power", 2)),
     "level-lacks-node": Case({"n3": "attention"}, 1, devices=device("power", ALL) + device("spare", "n1 n2"), levels=level(1, "spare")),

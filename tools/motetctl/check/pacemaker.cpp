@@ -80,6 +80,28 @@ std::vector<Result<std::string>> cibs_for(const std::vector<Row>& rows, const st
     return cibs;
 }
 
+// Fills in `perhaps`, and returns the nodes whose fencers surely have each device without a start.
+Result<tools::AllowedNodes> ask_who_has_devices(const std::string& xml, const Cib& cib, const std::string& self,
+                                                tools::AllowedNodes& perhaps) {
+    if (tools::is_fencing_off(cib) || tools::devices_in(cib).empty()) return tools::AllowedNodes();
+    const auto allowed = tools::nodes_allowed_for_devices(xml, cib, tools::Doubt::dates, kSchedulerLimit);
+    auto sure =
+        allowed ? tools::nodes_allowed_for_devices(xml, cib, tools::Doubt::dates_and_attributes, kSchedulerLimit) : allowed;
+    if (!sure) return sure;
+    perhaps = *allowed;
+    const Result<Words> here =
+        tools::read_output(tools::read_devices, {"stonith_admin", "--list-registered", "--output-as=xml"}, kDeviceLimit);
+    for (auto& [device, names] : perhaps) {
+        if (!here || !names.contains(self)) continue;
+        // If this fencer lacks one, they all go by an earlier CIB.
+        if (std::ranges::contains(*here, device))
+            (*sure)[device].insert(self);
+        else
+            sure->erase(device), names.clear();
+    }
+    return sure;
+}
+
 // A fencer has the devices that run on its node. It also has those that its own reading of the constraints allows there,
 // as in a standby. It does not get others in time, though the scheduler would start them.
 void find_usable_devices(Result<Managed>& then, const Managed& now, const Result<tools::AllowedNodes>& allowed) {
@@ -117,7 +139,8 @@ void ask_pacemaker(const change::Seen& seen, Report& report) {
         auto fencer =
             std::async(std::launch::async, [&] { tools::is_fencing_off(*cib) ? void() : ask_fencer(*cib, pacemaker); });
         outcomes = tools::outcomes_of(cibs_for(report.rows, *xml, *cib), kSchedulerLimit);
-        const Result<tools::AllowedNodes> allowed = tools::nodes_allowed_for_devices(xml, *cib, kSchedulerLimit);
+        const std::string self = now->online.contains(seen.id) ? now->online.at(seen.id) : "";
+        const Result<tools::AllowedNodes> allowed = ask_who_has_devices(*xml, *cib, self, pacemaker.perhaps_known_to);
         for (Result<Managed>& then : outcomes | std::views::drop(1)) find_usable_devices(then, *now, allowed);
         now->maintenance = tools::is_true(cib->options, "maintenance-mode");
         tools::find_given_up(*now, kSchedulerLimit);

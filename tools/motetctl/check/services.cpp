@@ -17,8 +17,15 @@ Pacemaker::Device state_of(const std::string& device, const Pacemaker& pacemaker
     if (own.works == Known::no) return own;
     if (pacemaker.now.failed_devices.contains(device))
         return {Known::no, "has failed on every node. Mend it, and run `crm_resource --cleanup`."};
-    if (!then.devices.contains(device)) return {Known::no, "would run on no node that is left. See `crm_mon -1 -r -L`."};
-    return own;
+    if (then.devices.contains(device)) return own;
+    const auto names = pacemaker.perhaps_known_to.find(device);
+    const auto may_know = [&](const auto& node) { return names->second.contains(node.second); };
+    if (names != pacemaker.perhaps_known_to.end() && std::ranges::any_of(then.online, may_know))
+        return {Known::unknown,
+                "is placed by a node attribute, so other fencers may lack it. Run this on another node too."};
+    return {Known::no,
+            "would be known to no node that is left. See its constraints, also expired ones, and `stonith_admin "
+            "--list-registered` there."};
 }
 
 // Pacemaker can ask a device only from the node on which one asks. It has seen it answer another node only if it runs

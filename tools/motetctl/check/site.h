@@ -57,6 +57,8 @@ struct Pacemaker {
     change::Managed now;  // when it has done what it is about to do
     std::map<std::string, Device> devices;
     std::map<NodeId, Target> targets;
+    // For each device, the nodes whose fencers have it unless a node attribute has changed since they have looked.
+    std::map<std::string, std::set<std::string>> perhaps_known_to = {};
 };
 
 }  // namespace motet::check

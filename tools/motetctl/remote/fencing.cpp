@@ -92,7 +92,13 @@ bool FenceDevice::lists(const std::string& node) const { return serves_all || ha
 
 std::vector<Words> ways_to_fence(const Cib& cib, const std::string& node, const Words& able) {
     std::vector<Words> ways = levels_of(cib, node);
-    for (const std::string& device : ways.empty() ? able : Words()) ways.push_back({device});
+    // The instances of a unique clone have their numbers in their names, so a level finds none.
+    const auto is_unique = [&](const std::string& device) {
+        return cib.copied.contains(device) && cib.copied.at(device).unique;
+    };
+    const bool has_levels = !ways.empty();
+    std::erase_if(ways, [&](const Words& way) { return std::ranges::any_of(way, is_unique); });
+    for (const std::string& device : has_levels ? Words() : able) ways.push_back({device});
     // fence_kdump only sees a kernel that has crashed write its dump.
     const auto is_useless = [&](const std::string& device) {
         const auto one = std::ranges::find(cib.primitives, device, &Cib::Primitive::id);
