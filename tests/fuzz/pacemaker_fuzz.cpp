@@ -11,7 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)read_matches(xml);
     (void)read_devices(xml);
     (void)read_steps(xml);
-    (void)as_fencers_read(xml, Doubt::dates_and_attributes);
+    (void)as_fencers_read(xml);
     Cib with_device;
     with_device.primitives = {{"power", "stonith", "", "", {}}};
     (void)read_allowed_nodes(xml, with_device);

@@ -95,24 +95,33 @@ void erase(const Elements& elements) {
     for (const Element one : std::views::reverse(elements)) xmlUnlinkNode(writable(one)), xmlFreeNode(writable(one));
 }
 
-// Rules have no negation, so the worst is that all of this holds in a ban, and none of it in a preference.
-void assume_worst(Element location, Element rule, Doubt doubt) {
-    const bool attributes = doubt == Doubt::dates_and_attributes;
-    if (attributes && xmlUnsetProp(writable(rule), reinterpret_cast<const xmlChar*>("score-attribute")) == 0)
-        set_property(rule, "score", "-INFINITY");
+// Rules have no negation, so the worst is that every date fits in a ban, and none in a preference.
+void assume_worst_dates(Element location, Element rule) {
     const bool bans = property(property(location, "score").empty() ? rule : location, "score").starts_with('-');
-    Elements changing = descendants(rule);
-    std::erase_if(changing, [&](Element one) {
-        const bool is_fixed = std::ranges::contains(std::array{"#uname", "#id", "#kind"}, property(one, "attribute"));
-        return !is_named(one, "date_expression") && !(attributes && is_named(one, "expression") && !is_fixed);
-    });
-    for (const Element one : changing) {
+    const Elements dates = descendants(rule, "date_expression");
+    for (const Element one : dates) {
         const Element constant = xmlNewChild(one->parent, nullptr, reinterpret_cast<const xmlChar*>("expression"), nullptr);
         set_property(constant, "id", property(one, "id"));
         set_property(constant, "attribute", "#uname");
         set_property(constant, "operation", bans ? "defined" : "not_defined");
     }
-    erase(changing);
+    erase(dates);
+}
+
+// A synapse fires when the actions of all its inputs are done. Orders that form a loop leave some waiting.
+Elements actions_that_fire(Element graph) {
+    std::multimap<std::string, Element> waiting;
+    std::map<Element, std::size_t> inputs;
+    Elements fired;
+    for (const Element synapse : children(graph, "synapse")) {
+        for (const Element trigger : children(first_child(synapse, "inputs")))
+            waiting.emplace(property(first_child(trigger, {}), "id"), synapse), ++inputs[synapse];
+        if (!inputs.contains(synapse)) fired.append_range(children(first_child(synapse, "action_set")));
+    }
+    for (std::size_t i = 0; i < fired.size(); ++i)
+        while (const auto next = waiting.extract(property(fired[i], "id")))
+            if (--inputs[next.mapped()] == 0) fired.append_range(children(first_child(next.mapped(), "action_set")));
+    return fired;
 }
 
 std::string text_of(const Result<Document>& document) {
@@ -217,6 +226,7 @@ std::map<std::string, Cib::Copied> copied_in(Element resources, PairReader& pair
         if (!is_named(top, "clone") && !is_named(top, "master") && !is_named(top, "bundle")) continue;
         Pairs meta;
         pairs.add(meta, top);
+        inherit(meta, first_child(resources->parent, "rsc_defaults"), pairs);
         const auto promotes = [](Element one) { return std::atoi(property(one, "promoted-max").c_str()) > 0; };
         const Cib::Copied copied{
             property(top, "id"),
@@ -270,13 +280,13 @@ Result<std::string> without_failures(std::string_view xml) {
     return text_of(document);
 }
 
-Result<std::string> as_fencers_read(std::string_view xml, Doubt doubt) {
+Result<std::string> as_fencers_read(std::string_view xml) {
     const Result<Document> document = parse_xml(xml, "cib");
     if (!document) return document.error();
     erase(children(first_child(root_of(document), "status")));
     erase(descendants(root_of(document), "rsc_colocation"));
     for (const Element location : descendants(root_of(document), "rsc_location"))
-        for (const Element rule : children(location, "rule")) assume_worst(location, rule, doubt);
+        for (const Element rule : children(location, "rule")) assume_worst_dates(location, rule);
     return text_of(document);
 }
 
@@ -387,15 +397,13 @@ Result<std::vector<Step>> read_steps(std::string_view xml) {
     const Result<Document> document = parse_xml(xml, "transition_graph");
     if (!document) return document.error();
     std::vector<Step> out;
-    for (const Element synapse : children(root_of(document), "synapse")) {
-        for (const Element one : children(first_child(synapse, "action_set"))) {
-            const std::string operation = property(one, "operation");
-            const bool fences =
-                operation == "stonith" && property(first_child(one, "attributes"), "CRM_meta_stonith_action") != "on";
-            if (fences || is_named(one, "rsc_op"))
-                out.push_back({operation, property(first_child(one, "primitive"), "id"), property(one, "on_node_uuid"),
-                               property(one, "on_node")});
-        }
+    for (const Element one : actions_that_fire(root_of(document))) {
+        const std::string operation = property(one, "operation");
+        const bool fences =
+            operation == "stonith" && property(first_child(one, "attributes"), "CRM_meta_stonith_action") != "on";
+        if (fences || is_named(one, "rsc_op"))
+            out.push_back({operation, property(first_child(one, "primitive"), "id"), property(one, "on_node_uuid"),
+                           property(one, "on_node")});
     }
     return out;
 }

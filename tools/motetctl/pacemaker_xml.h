@@ -1,6 +1,5 @@
 // The XML of Pacemaker 2.1 and 3, as structs. An error says why a text is not the document that was expected.
 #pragma once
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -95,16 +94,15 @@ Result<std::string> without_failures(std::string_view xml);
 // That CIB as the coordinator has it when these nodes have fallen silent.
 Result<std::string> without_nodes(std::string_view xml, const std::vector<std::string>& names, bool quorate);
 // That CIB without the status and the colocations, which a fencer ignores when it decides which devices it has.
-// It decides again only when resources or constraints change. So what may have changed since is taken at its worst.
-enum class Doubt : std::uint8_t { dates, dates_and_attributes };
-Result<std::string> as_fencers_read(std::string_view xml, Doubt doubt);
+// It decides again only when resources or constraints change, so rules about the date are taken at their worst.
+Result<std::string> as_fencers_read(std::string_view xml);
 // For each fence device the nodes whose fencers have it without a start, from the scores that crm_simulate shows for such a
 // CIB.
 using AllowedNodes = std::map<std::string, std::set<std::string>>;
 Result<AllowedNodes> read_allowed_nodes(std::string_view xml, const Cib& cib);
 // From crm_mon or crm_simulate. Of a simulation, it is the status before the transition.
 Result<ClusterStatus> read_status(std::string_view xml);
-// From a transition graph, which has only what can be done.
+// From a transition graph, without the steps that would wait for ever.
 Result<std::vector<Step>> read_steps(std::string_view xml);
 Result<OperationHistory> read_operations(std::string_view xml);
 // The ids of the elements that cibadmin has found for an XPath.

@@ -195,6 +195,13 @@ CASES = {
     ),
     "running-clone-in-a-level": Case({"n3": "survived"}, 0, devices=CLONED_DEVICE, levels=level(1, "power")),
     "unique-device-in-a-level": Case({"n3": "attention"}, 1, health="no-fence-device", devices=UNIQUE_DEVICE, levels=level(1, "power")),
+    "device-cannot-be-asked-here": Case({"n3": "accepted"}, 0, more=place("power", 3) + place("power", 1, "-INFINITY")),
+    "orders-in-a-loop": Case(
+        {"n3": "attention"},
+        1,
+        services=f'<group id="both">{service("web")}{service("last")}</group>',
+        then=runs("cibadmin", "--create", "--scope=constraints", '--xml-text=<rsc_order id="loop" first="last" then="web"/>'),
+    ),
     "device-runs-here": Case({"n1": "accepted"}, 0, on=1, more=place("power", 1)),
     "device-runs-elsewhere": Case({"n1": "survived"}, 0, on=1, more=place("power", 2)),
     "level-lacks-node": Case({"n3": "attention"}, 1, devices=device("power", ALL) + device("spare", "n1 n2"), levels=level(1, "spare")),

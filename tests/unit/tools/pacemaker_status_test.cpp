@@ -176,6 +176,9 @@ TEST(PacemakerStatus, AfterATransitionEachResourceIsWhereItsStepsLeaveIt) {
         add("rsc_op", operation, node, formatted("<primitive id='{}'/>", resource));
     add("crm_event", "stonith", 1, "<attributes CRM_meta_stonith_action='on'/>");
     add("crm_event", "stonith", 3, "<attributes CRM_meta_stonith_action='reboot'/>");
+    graph += R"(<synapse><action_set><rsc_op id="1" operation="start" on_node="a" on_node_uuid="1"><primitive id="banned"/>
+        </rsc_op></action_set><inputs><trigger><pseudo_event id="2"/></trigger></inputs></synapse>
+        <synapse><action_set><pseudo_event id="2"/></action_set><inputs><trigger><rsc_op id="1"/></trigger></inputs></synapse>)";
     const change::Managed after = status_in(after_steps(before, readable(read_steps(graph + "</transition_graph>"))));
     EXPECT_EQ(after.online, (decltype(after.online){{1, "a"}, {2, "b"}}));
     EXPECT_TRUE(after.unclean.empty());

@@ -80,26 +80,23 @@ std::vector<Result<std::string>> cibs_for(const std::vector<Row>& rows, const st
     return cibs;
 }
 
-// Fills in `perhaps`, and returns the nodes whose fencers surely have each device without a start.
+// Returns the nodes whose fencers have each device without a start. Only that of this node can be asked.
 Result<tools::AllowedNodes> ask_who_has_devices(const std::string& xml, const Cib& cib, const std::string& self,
-                                                tools::AllowedNodes& perhaps) {
+                                                std::set<std::string>& known_here) {
     if (tools::is_fencing_off(cib) || tools::devices_in(cib).empty()) return tools::AllowedNodes();
-    const auto allowed = tools::nodes_allowed_for_devices(xml, cib, tools::Doubt::dates, kSchedulerLimit);
-    auto sure =
-        allowed ? tools::nodes_allowed_for_devices(xml, cib, tools::Doubt::dates_and_attributes, kSchedulerLimit) : allowed;
-    if (!sure) return sure;
-    perhaps = *allowed;
+    Result<tools::AllowedNodes> allowed = tools::nodes_allowed_for_devices(xml, cib, kSchedulerLimit);
     const Result<Words> here =
         tools::read_output(tools::read_devices, {"stonith_admin", "--list-registered", "--output-as=xml"}, kDeviceLimit);
-    for (auto& [device, names] : perhaps) {
-        if (!here || !names.contains(self)) continue;
+    if (!allowed || !here) return allowed;
+    for (auto& [device, names] : *allowed) {
+        if (!names.contains(self)) continue;
         // If this fencer lacks one, they all go by an earlier CIB.
         if (std::ranges::contains(*here, device))
-            (*sure)[device].insert(self);
+            known_here.insert(device);
         else
-            sure->erase(device), names.clear();
+            names.clear();
     }
-    return sure;
+    return allowed;
 }
 
 // A fencer has the devices that run on its node. It also has those that its own reading of the constraints allows there,
@@ -140,7 +137,7 @@ void ask_pacemaker(const change::Seen& seen, Report& report) {
             std::async(std::launch::async, [&] { tools::is_fencing_off(*cib) ? void() : ask_fencer(*cib, pacemaker); });
         outcomes = tools::outcomes_of(cibs_for(report.rows, *xml, *cib), kSchedulerLimit);
         const std::string self = now->online.contains(seen.id) ? now->online.at(seen.id) : "";
-        const Result<tools::AllowedNodes> allowed = ask_who_has_devices(*xml, *cib, self, pacemaker.perhaps_known_to);
+        const Result<tools::AllowedNodes> allowed = ask_who_has_devices(*xml, *cib, self, pacemaker.known_here);
         for (Result<Managed>& then : outcomes | std::views::drop(1)) find_usable_devices(then, *now, allowed);
         now->maintenance = tools::is_true(cib->options, "maintenance-mode");
         tools::find_given_up(*now, kSchedulerLimit);

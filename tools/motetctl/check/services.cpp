@@ -18,11 +18,6 @@ Pacemaker::Device state_of(const std::string& device, const Pacemaker& pacemaker
     if (pacemaker.now.failed_devices.contains(device))
         return {Known::no, "has failed on every node. Mend it, and run `crm_resource --cleanup`."};
     if (then.devices.contains(device)) return own;
-    const auto names = pacemaker.perhaps_known_to.find(device);
-    const auto may_know = [&](const auto& node) { return names->second.contains(node.second); };
-    if (names != pacemaker.perhaps_known_to.end() && std::ranges::any_of(then.online, may_know))
-        return {Known::unknown,
-                "is placed by a node attribute, so other fencers may lack it. Run this on another node too."};
     return {Known::no,
             "would be known to no node that is left. See its constraints, also expired ones, and `stonith_admin "
             "--list-registered` there."};
@@ -30,16 +25,20 @@ Pacemaker::Device state_of(const std::string& device, const Pacemaker& pacemaker
 
 // Pacemaker can ask a device only from the node on which one asks. It has seen it answer another node only if it runs
 // there.
-void note_untried(Row& row, const Pacemaker::Target& target, const Site& site, const Pacemaker& pacemaker,
+void note_untried(Row& row, NodeId lost, const Pacemaker::Target& target, const Site& site, const Pacemaker& pacemaker,
                   const Managed& then) {
     const auto serves_others = [&](const std::string& device) {
         const auto on = pacemaker.now.devices.find(device);
-        return on != pacemaker.now.devices.end() && on->second != NodeIds{site.self} &&
+        const bool runs_elsewhere = on != pacemaker.now.devices.end() && on->second != NodeIds{lost};
+        return (runs_elsewhere || (lost != site.self && pacemaker.known_here.contains(device))) &&
                state_of(device, pacemaker, then).works == Known::yes;
     };
-    if (std::ranges::none_of(target.ways, [&](const Words& way) { return std::ranges::all_of(way, serves_others); }))
-        row.note(Verdict::accepted,
-                 "Its fence device has only been seen to answer this node. Run this on another node too.");
+    if (std::ranges::any_of(target.ways, [&](const Words& way) { return std::ranges::all_of(way, serves_others); })) return;
+    row.note(
+        Verdict::accepted,
+        lost == site.self
+            ? "Its fence device has only been seen to answer this node. Run this on another node too."
+            : "Its fence device runs on no other node, and cannot be asked here. Run this on a node that may use it too.");
 }
 
 Fencing fencing_of(NodeId node, Row& row, const Site& site, const Pacemaker& pacemaker, const Managed& then) {
@@ -59,8 +58,10 @@ Fencing fencing_of(NodeId node, Row& row, const Site& site, const Pacemaker& pac
     }
     if (best != Known::yes) row.note(best == Known::no ? Verdict::attention : Verdict::unknown, why);
     if (best != Known::yes) return best == Known::no ? Fencing::fails : Fencing::unknown;
-    if (node == site.self) note_untried(row, target, site, pacemaker, then);
-    if (row.kind == Row::Kind::node || row.worst == Verdict::accepted) return Fencing::works;
+    if (row.kind == Row::Kind::node || row.worst == Verdict::accepted) {
+        note_untried(row, node, target, site, pacemaker, then);
+        return Fencing::works;
+    }
     row.note(Verdict::unknown, formatted("Nothing is recovered unless the fence devices still answer without {}. With sbd "
                                          "they need not.",
                                          row.kind == Row::Kind::room ? "the power of that room" : "that line"));

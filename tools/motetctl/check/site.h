@@ -57,8 +57,7 @@ struct Pacemaker {
     change::Managed now;  // when it has done what it is about to do
     std::map<std::string, Device> devices;
     std::map<NodeId, Target> targets;
-    // For each device, the nodes whose fencers have it unless a node attribute has changed since they have looked.
-    std::map<std::string, std::set<std::string>> perhaps_known_to = {};
+    std::set<std::string> known_here = {};  // the devices that the fencer of this node has without a start
 };
 
 }  // namespace motet::check

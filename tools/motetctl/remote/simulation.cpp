@@ -66,9 +66,8 @@ void find_given_up(change::Managed& now, std::chrono::seconds limit) {
     now.given_up = suspects;
 }
 
-Result<AllowedNodes> nodes_allowed_for_devices(const Result<std::string>& xml, const Cib& cib, Doubt doubt,
-                                               std::chrono::seconds limit) {
-    const Result<std::string> input = xml ? as_fencers_read(*xml, doubt) : xml;
+Result<AllowedNodes> nodes_allowed_for_devices(const Result<std::string>& xml, const Cib& cib, std::chrono::seconds limit) {
+    const Result<std::string> input = xml ? as_fencers_read(*xml) : xml;
     if (!input) return input.error();
     const Outcome scores = run_all(
         {{{"/usr/sbin/crm_simulate", "--xml-pipe", "--run", "--show-scores", "--output-as=xml"}, *input}}, limit)[0];
@@ -86,8 +85,7 @@ std::set<std::string> devices_tied_to(NodeId node, const Cib& cib, const change:
             tied.insert(one.id);
     }
     if (tied.empty()) return {};
-    Result<AllowedNodes> allowed =
-        nodes_allowed_for_devices(tool({"cibadmin", "--query"}, limit), cib, Doubt::dates, limit);
+    Result<AllowedNodes> allowed = nodes_allowed_for_devices(tool({"cibadmin", "--query"}, limit), cib, limit);
     if (!allowed) return {};
     for (const auto& [id, name] : now.online)
         if (id != node) std::erase_if(tied, [&](const std::string& device) { return (*allowed)[device].contains(name); });

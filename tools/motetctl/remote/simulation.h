@@ -14,8 +14,7 @@ std::vector<Result<change::Managed>> outcomes_of(const std::vector<Result<std::s
 void find_given_up(change::Managed& now, std::chrono::seconds limit);
 
 // Which fencers have each device although it does not run on their node. `xml` is the text of `cib`.
-Result<AllowedNodes> nodes_allowed_for_devices(const Result<std::string>& xml, const Cib& cib, Doubt doubt,
-                                               std::chrono::seconds limit);
+Result<AllowedNodes> nodes_allowed_for_devices(const Result<std::string>& xml, const Cib& cib, std::chrono::seconds limit);
 
 // The fence devices for this node that no other node may use, although all are online.
 std::set<std::string> devices_tied_to(NodeId node, const Cib& cib, const change::Managed& now, std::size_t nodes,
