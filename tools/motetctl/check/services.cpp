@@ -122,7 +122,8 @@ std::string why_down(const std::vector<Service>& services, const Site& site, con
         return formatted("Pacemaker does not manage {}. End that when your work is done.", found->name);
     if (!offline.empty()) return formatted("Pacemaker is not online on {}. Start it there.", site.names(offline));
     if (!standby.empty()) return formatted("In standby: {}. End that when your work is done.", site.names(standby));
-    return "No other node may take over. Look for bans and failures with `crm_mon -1 -L -f`.";
+    return "No other node may take over. Look for bans and failures with `crm_mon -1 -L -f`, and for orders that form a "
+           "loop.";
 }
 
 }  // namespace
