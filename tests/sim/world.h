@@ -109,7 +109,6 @@ private:
     std::uint64_t knet_generation_ = 0;
     std::uint32_t knet_network_ = 0;
     std::map<NodeId, Instant> parts_dropped_at_;    // by libknet, which has missed a restart of that node
-    Instant renewed_for_drops_at_;  // when it last set a link up anew after libknet had missed a restart
     Instant unlinked_until_;    // Availability does not count on this node before
 
     std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0, stopped_in_ = 0;

@@ -80,7 +80,6 @@ bool World::on_order(SimNode& n, const knet::Order& order) {
     if (std::holds_alternative<knet::RenewLink>(order)) {
         ++history_.figures.renewed;
         note_change_in_libknet(kLinkReturnsWithin);
-        if (n.knet_ && n.knet_->mistaken() != 0) n.renewed_for_drops_at_ = queue_.now();
     }
     const auto* const limit = std::get_if<knet::LimitPackets>(&order);
     if (limit == nullptr || limit->bytes == 0 || limit->bytes == plan_.link.knet_mtu) return true;
@@ -117,14 +116,14 @@ bool World::may_blame_a_path(const SimNode& n) {
 
 // libknet looks at its links five times a second, however short T is. So for the two ends of a link, a fault lasts until
 // libknet uses it again, also for long frames. And where packets are duplicated, a measurement that fails is a fault of
-// that link, as are the drops after a missed restart, whenever they begin.
+// that link.
 void World::await_libknet() {
     const Instant now = queue_.now();
     bool excepted = false;
     for (const auto& n : nodes_) {
         if (!n->knet_ || !runs(*n)) continue;
         const Instant failed = plan_.link.duplicate != 0 ? n->knet_->measurement_failed_at() : Instant{};
-        const Instant latest = std::max({calm_from_, failed, n->renewed_for_drops_at_}) + kLinkReturnsWithin;
+        const Instant latest = std::max(calm_from_, failed) + kLinkReturnsWithin;
         if (now > latest) continue;
         const Instant until = std::min(now + longest_timeout_, latest) + longest_timeout_;
         for (const auto& other : nodes_) {
