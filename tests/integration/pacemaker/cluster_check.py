@@ -195,7 +195,7 @@ CASES = {
     ),
     "running-clone-in-a-level": Case({"n3": "survived"}, 0, devices=CLONED_DEVICE, levels=level(1, "power")),
     "unique-device-in-a-level": Case({"n3": "attention"}, 1, health="no-fence-device", devices=UNIQUE_DEVICE, levels=level(1, "power")),
-    "device-cannot-be-asked-here": Case({"n3": "accepted"}, 0, more=place("power", 3) + place("power", 1, "-INFINITY")),
+    "device-cannot-be-asked-here": Case({"n3": "unknown"}, 3, more=place("power", 3) + place("power", 1, "-INFINITY")),
     "orders-in-a-loop": Case(
         {"n3": "attention"},
         1,

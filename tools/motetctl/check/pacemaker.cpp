@@ -90,7 +90,7 @@ Result<tools::AllowedNodes> ask_who_has_devices(const std::string& xml, const Ci
     if (!allowed || !here) return allowed;
     for (auto& [device, names] : *allowed) {
         if (!names.contains(self)) continue;
-        // If this fencer lacks one, they all go by an earlier CIB.
+        // If this fencer lacks one, the others may lack it too.
         if (std::ranges::contains(*here, device))
             known_here.insert(device);
         else

@@ -25,20 +25,15 @@ Pacemaker::Device state_of(const std::string& device, const Pacemaker& pacemaker
 
 // Pacemaker can ask a device only from the node on which one asks. It has seen it answer another node only if it runs
 // there.
-void note_untried(Row& row, NodeId lost, const Pacemaker::Target& target, const Site& site, const Pacemaker& pacemaker,
-                  const Managed& then) {
+bool has_answered_another(NodeId lost, const Pacemaker::Target& target, const Site& site, const Pacemaker& pacemaker,
+                          const Managed& then) {
     const auto serves_others = [&](const std::string& device) {
         const auto on = pacemaker.now.devices.find(device);
         const bool runs_elsewhere = on != pacemaker.now.devices.end() && on->second != NodeIds{lost};
         return (runs_elsewhere || (lost != site.self && pacemaker.known_here.contains(device))) &&
                state_of(device, pacemaker, then).works == Known::yes;
     };
-    if (std::ranges::any_of(target.ways, [&](const Words& way) { return std::ranges::all_of(way, serves_others); })) return;
-    row.note(
-        Verdict::accepted,
-        lost == site.self
-            ? "Its fence device has only been seen to answer this node. Run this on another node too."
-            : "Its fence device runs on no other node, and cannot be asked here. Run this on a node that may use it too.");
+    return std::ranges::any_of(target.ways, [&](const Words& way) { return std::ranges::all_of(way, serves_others); });
 }
 
 Fencing fencing_of(NodeId node, Row& row, const Site& site, const Pacemaker& pacemaker, const Managed& then) {
@@ -59,7 +54,15 @@ Fencing fencing_of(NodeId node, Row& row, const Site& site, const Pacemaker& pac
     if (best != Known::yes) row.note(best == Known::no ? Verdict::attention : Verdict::unknown, why);
     if (best != Known::yes) return best == Known::no ? Fencing::fails : Fencing::unknown;
     if (row.kind == Row::Kind::node || row.worst == Verdict::accepted) {
-        note_untried(row, node, target, site, pacemaker, then);
+        if (has_answered_another(node, target, site, pacemaker, then)) return Fencing::works;
+        if (node != site.self) {
+            row.note(
+                Verdict::unknown,
+                "Its fence device runs on no other node, and cannot be asked here. Run this on a node that may use it.");
+            return Fencing::unknown;
+        }
+        row.note(Verdict::accepted,
+                 "Its fence device has only been seen to answer this node. Run this on another node too.");
         return Fencing::works;
     }
     row.note(Verdict::unknown, formatted("Nothing is recovered unless the fence devices still answer without {}. With sbd "
