@@ -32,7 +32,7 @@ public:
         for (const auto& [id, peer] : node.heartbeats().peers()) {
             const bool loses = peer.loses_heartbeats_of(node.config().totem.self);
             if (loses) transport.doubt(id, now, peer.session_since);
-            transport.vouch(id, loses || peer.link.suspected() ? Instant{} : peer.answered_at);
+            transport.vouch(id, loses || peer.link.suspected() ? Instant{} : peer.answered_at, peer.session_since);
         }
         transport.on_time(now);
         std::vector<wire::LinkReports::Down> down;

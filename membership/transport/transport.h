@@ -133,7 +133,7 @@ public:
     // The heartbeats of this peer get lost. Said before each on_time() for as long as they do.
     virtual void doubt(NodeId, Instant /*now*/, Instant /*session_since*/) {}
     // When this peer last answered a heartbeat; zero if some were lost lately. Said before each on_time().
-    virtual void vouch(NodeId, Instant /*answered*/) {}
+    virtual void vouch(NodeId, Instant /*answered*/, Instant /*session_since*/) {}
     // Whether frames for some node have gone over to another link since the last call.
     virtual bool take_rerouted() { return false; }
     // Whether on_time() may have opened a socket since the last call.

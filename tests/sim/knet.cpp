@@ -83,6 +83,7 @@ void Knet::carry_out(const Order& order) {
     const transport::KnetConfig& config = links_.config();
     if (const auto* const pings = std::get_if<knet::SetPings>(&order)) library_.set_pings(*pings, now);
     if (const auto* const route = std::get_if<knet::SetRoute>(&order)) library_.set_route(*route, now);
+    if (const auto* const links = std::get_if<knet::SwitchLinks>(&order)) library_.switch_links(*links, now);
     if (const auto* const limit = std::get_if<knet::LimitPackets>(&order)) library_.limit_packets(limit->bytes, now);
     if (std::holds_alternative<knet::EndMeasurement>(order))
         library_.set_measuring_interval(seconds(config.pmtud_interval_s), now);

@@ -60,6 +60,14 @@ void Libknet::remove_link(LinkId id, Instant now) {
     choose_links(id.peer);
 }
 
+// A link that is up has the size of packets reset at each change, as when it comes up.
+void Libknet::switch_links(const transport::knet::SwitchLinks& order, Instant now) {
+    for (auto& [number, link] : hosts_.at(order.peer).links) {
+        if (std::exchange(link.shown.enabled, order.on) == order.on) continue;
+        set_connected(link, link.shown.connected, now);
+    }
+}
+
 // The longer or shorter time-out counts from the next full second.
 void Libknet::set_pings(const transport::knet::SetPings& pings, Instant now) {
     lock_for_writing(now);
@@ -136,6 +144,7 @@ void Libknet::on_time(Instant now) {
 void Libknet::ping_all(bool by_timer, Instant now) {
     for (auto& [id, host] : hosts_) {
         for (auto& [number, link] : host.links) {
+            if (!link.shown.enabled) continue;
             if (!by_timer || link.pinged == Instant{} || now - link.pinged >= link.interval) {
                 link.pinged = now;
                 transmit(id, link, {.kind = Packet::Kind::ping, .number = number_, .by_timer = by_timer, .sent = now});
@@ -248,7 +257,7 @@ void Libknet::choose_links(NodeId peer) {
     const bool reached = !host.in_use.empty();
     host.in_use.clear();
     for (const auto& [number, link] : host.links) {
-        if (!link.shown.connected || !link.usable) continue;
+        if (!link.shown.enabled || !link.shown.connected || !link.usable) continue;
         if (host.mode != Mode::passive || host.in_use.empty()) {
             host.in_use.push_back(number);
         } else if (link.priority > host.links.at(host.in_use[0]).priority) {

@@ -47,6 +47,7 @@ public:
     void send(NodeId to, const Frame& frame, Instant now, std::span<const NodeId> only = {});
 
     // These calls take its lock for writing.
+    void switch_links(const transport::knet::SwitchLinks& order, Instant now);
     void add_link(LinkId id, std::uint8_t priority, Instant now);
     void remove_link(LinkId id, Instant now);
     void set_pings(const transport::knet::SetPings& pings, Instant now);

@@ -108,7 +108,6 @@ private:
     Instant look_due_, knet_at_ = kNever;
     std::uint64_t knet_generation_ = 0;
     std::uint32_t knet_network_ = 0;
-    std::map<NodeId, Instant> parts_dropped_at_;    // by libknet, which has missed a restart of that node
     Instant unlinked_until_;    // Availability does not count on this node before
 
     std::uint64_t generation_ = 0, worker_generation_ = 0, timer_generation_ = 0, disk_ = 0, stopped_in_ = 0;
@@ -240,7 +239,7 @@ private:
     void run_knet(SimNode& n);
     void serve_knet(SimNode& n);
     void schedule_knet(SimNode& n);
-    void note_change_in_libknet(Duration lasting);
+    void note_renewed_link();
     bool may_blame_a_path(const SimNode& n);
     void await_libknet();
     void count_truth(Duration since_last);

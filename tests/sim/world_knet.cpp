@@ -19,6 +19,8 @@ std::string describe_order(const knet::Order& order) {
     const auto name = [](knet::LinkId id) { return "link " + std::to_string(id.link) + " to " + std::to_string(id.peer); };
     if (const auto* const line = std::get_if<knet::Log>(&order)) return line->text;
     if (const auto* const renew = std::get_if<knet::RenewLink>(&order)) return "renew " + name(renew->id);
+    if (const auto* const links = std::get_if<knet::SwitchLinks>(&order))
+        return "switch the links to " + std::to_string(links->peer) + (links->on ? " on" : " off");
     if (const auto* const limit = std::get_if<knet::LimitPackets>(&order)) return "limit " + std::to_string(limit->bytes);
     if (const auto* const pings = std::get_if<knet::SetPings>(&order))
         return "ping " + name(pings->id) + " every " + std::to_string(pings->interval.ms()) + ", time-out " +
@@ -79,7 +81,7 @@ bool World::on_order(SimNode& n, const knet::Order& order) {
     if (trace_ != 0) trace("node %u: knet: %s", n.id_, describe_order(order).c_str());
     if (std::holds_alternative<knet::RenewLink>(order)) {
         ++history_.figures.renewed;
-        note_change_in_libknet(kLinkReturnsWithin);
+        note_renewed_link();
     }
     const auto* const limit = std::get_if<knet::LimitPackets>(&order);
     if (limit == nullptr || limit->bytes == 0 || limit->bytes == plan_.link.knet_mtu) return true;
@@ -92,9 +94,9 @@ bool World::on_order(SimNode& n, const knet::Order& order) {
     return true;
 }
 
-// A link on which libknet drops packets, or that is set up anew, has changed. So the 2 T of Progress begin again.
-void World::note_change_in_libknet(Duration lasting) {
-    lasts_from_ = std::max(lasts_from_, queue_.now() + lasting + longest_timeout_ * 2);
+// A link that is set up anew has changed. So the 2 T of Progress begin again.
+void World::note_renewed_link() {
+    lasts_from_ = std::max(lasts_from_, queue_.now() + kLinkReturnsWithin + longest_timeout_ * 2);
     availability_due_ = std::min(availability_due_, std::max(lasts_from_, calm_from_ + longest_timeout_ * 2));
     promises_.has_to_last({});
 }
@@ -115,7 +117,7 @@ bool World::may_blame_a_path(const SimNode& n) {
 }
 
 // libknet looks at its links five times a second, however short T is. So for the two ends of a link, a fault lasts until
-// libknet uses it again, also for long frames. And where packets are duplicated, a measurement that fails is a fault of
+// libknet uses it again. And where packets are duplicated, a measurement that fails is a fault of
 // that link.
 void World::await_libknet() {
     const Instant now = queue_.now();
@@ -128,9 +130,7 @@ void World::await_libknet() {
         const Instant until = std::min(now + longest_timeout_, latest) + longest_timeout_;
         for (const auto& other : nodes_) {
             if (other == n || !runs(*other) || network_.is_dead(n->id_, other->id_)) continue;
-            const auto dropped = n->parts_dropped_at_.find(other->id_);
-            const bool drops_parts = dropped != n->parts_dropped_at_.end() && now - dropped->second < longest_timeout_ / 4;
-            if (!list_each_other(*n, *other) || (n->knet_->uses_a_link_to(other->id_) && !drops_parts)) continue;
+            if (!list_each_other(*n, *other) || n->knet_->uses_a_link_to(other->id_)) continue;
             for (SimNode* end : {n.get(), other.get()}) end->unlinked_until_ = std::max(end->unlinked_until_, until);
             excepted = true;
         }
@@ -151,9 +151,7 @@ void World::take_packet(SimNode& n, const Packet& packet) {
     n.knet_->on_packet(packet);
     if (n.knet_->mistaken() == mistaken) return;
     ++history_.figures.mistaken;
-    if (packet.parts > 1) n.parts_dropped_at_[packet.from] = queue_.now();
     network_.note_failure(packet.from, n.id_);  // Nobody can tell this loss from one on the path.
-    note_change_in_libknet({});
 }
 
 void World::on_packet(SimNode& n, const std::shared_ptr<const Packet>& packet) {

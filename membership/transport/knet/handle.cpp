@@ -335,6 +335,12 @@ Status Handle::enable_link(NodeId node, std::uint8_t n) {
     return Done{};
 }
 
+// The call fails only for a link that libknet lacks.
+void Handle::switch_links(const knet::SwitchLinks& order) {
+    for (const auto& [id, ends] : links_)
+        if (id.peer == order.peer) (void)knet_link_set_enable(handle_, static_cast<knet_node_id_t>(id.peer), id.link, order.on ? 1 : 0);
+}
+
 Status Handle::renew_link(const KnetConfig& config, knet::LinkId id) {
     const std::optional<KnetConfig::Ends> ends = config.ends(id.peer, id.link);
     if (!ends) return Done{};

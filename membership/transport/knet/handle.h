@@ -33,6 +33,7 @@ public:
     Status set_nodes(const KnetConfig& config, const TimersOf& timers_of);
     Status set_parameters(const KnetConfig& config);
     // Takes a configured link away and makes it again.
+    void switch_links(const knet::SwitchLinks& order);
     Status renew_link(const KnetConfig& config, knet::LinkId id);
     // These two take effect a moment later.
     void set_route(const knet::SetRoute& route) { setter_.set_soon(route); }

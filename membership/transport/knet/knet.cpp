@@ -118,6 +118,7 @@ private:
     void run(const knet::LimitPackets& order) { handle_.limit_packets(order.bytes); }
     void run(const knet::EndMeasurement&) { handle_.end_measurement(links_.config()); }
     void run(const knet::Log& line) { log::write(line.level, "%s", line.text.c_str()); }
+    void run(const knet::SwitchLinks& order) { handle_.switch_links(order); }
     void run(const knet::RenewLink& order) {
         if (const Status renewed = handle_.renew_link(links_.config(), order.id); !renewed) MOTET_LOG(error, "%s", renewed.error().text.c_str());
         (void)put_guard();      // the socket of a link to the only peer is a new one

@@ -62,9 +62,10 @@ def missed_restart(checks: Checks) -> None:
             cluster.must(2, "nft", "delete table inet lost")
             cluster.wait_members(3, seconds=20)
             checks.steady("a missed restart costs the others no quorum", not upsets(witnesses, struck), story(witnesses, struck))
-            if "takes packets for duplicates" in cluster.log(2):
+            if "for duplicates" in cluster.log(2):
                 break
-        checks.that("both links are set up anew", cluster.log(2).count("to node 1 is set up anew") >= 2, cluster.log_tails(20))
+        mended = "packets of node 1 for duplicates" in cluster.log(2) and "set up anew" not in cluster.log(2)
+        checks.that("libknet forgets the old numbers, and the links stay up", mended, cluster.log_tails(20))
 
 
 def main() -> None:

@@ -19,7 +19,9 @@ public:
     std::span<const LinkState> links() const override { return links_.states(); }
     bool take_rerouted() override { return links_.take_rerouted(); }
     void stalled() override { links_.stalled(); }
-    void vouch(NodeId peer, Instant answered) override { links_.vouch(peer, answered); }
+    void vouch(NodeId peer, Instant answered, Instant session_since) override {
+        links_.vouch(peer, answered, session_since);
+    }
 
     void doubt(NodeId peer, Instant now, Instant session_since) override {
         links_.doubt(peer, now, session_since);

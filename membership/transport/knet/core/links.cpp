@@ -64,6 +64,7 @@ void Links::configure(const KnetConfig& config) {
         Peer& peer = peers_[node.id];
         // libknet has the configured route again, or gets one that was still on its way.
         if (peer.links.size() > 1) peer.route.reset();
+        peer.switched_off = false;
         std::vector<Link> links;
         for (std::uint8_t n = 0; n < kKnetLinksMax; ++n) {
             if (node.addresses[n].empty()) continue;
@@ -117,7 +118,7 @@ void Links::on_time(std::span<const Sample> samples, Noted noted, std::size_t pa
     if (stalled_ && has_second_link()) doubt_all_links();  // the link in use may lose only long packets
     follow_routes(now);
     renew_unused_links(now);
-    renew_stale_links(now);
+    forget_stale_numbers();
     search_paths(now);  // last, so that no order waits for a measurement that it has asked for
     for (std::string& line : send_errors_.due(now)) say(log::Level::warning, std::move(line));
     complaints_.tell_intruders(noted_, states_, now, orders_);
@@ -185,7 +186,7 @@ bool Links::follow_traffic(Peer& peer, Link& link, const Sample& sample, Instant
     const LinkState::Kind& data = sample.kinds[Sample::kData];
     const StaleNumbers::Counts counts{data.rx_packets, data.rx_bytes, sample.frames};
     if (!sample.reachable) {
-        peer.stale.unreachable(now);
+        peer.stale = {};
     } else if (traffic.data) {
         peer.stale.on_look(*traffic.data, counts, now);
     }
@@ -244,15 +245,18 @@ bool Links::ping(LinkId id) {
     return true;
 }
 
-void Links::vouch(NodeId id, Instant answered) {
-    if (const auto peer = peers_.find(id); peer != peers_.end()) peer->second.vouched = answered;
+void Links::vouch(NodeId id, Instant answered, Instant session_since) {
+    const auto peer = peers_.find(id);
+    if (peer == peers_.end()) return;
+    peer->second.vouched = answered;
+    peer->second.session_since = session_since;
 }
 
 void Links::doubt(NodeId id, Instant now, Instant session_since) {
     const auto found = peers_.find(id);
     if (found == peers_.end()) return;
     Peer& peer = found->second;
-    peer.stale.trouble(now, session_since);
+    peer.stale.trouble(now);
     if (config_.mode == Mode::active || peer.links.size() < 2 || !peer.detour.doubt(now, session_since)) return;
     say(log::Level::warning, "packets to or from node " + std::to_string(id) +
                                  " get lost again and again, so all links to that node are used for " +
@@ -342,26 +346,34 @@ void Links::renew_unused_links(Instant now) {
     unused_since_ = kNever;
     for (auto& [id, peer] : peers_) {
         for (Link& link : peer.links)
-            if (unused(link.watch.state())) renew(peer, link, "libknet has failed to measure the MTU of the link", now);
+            if (unused(link.watch.state())) renew(peer, link, now);
     }
 }
 
-void Links::renew_stale_links(Instant now) {
-    for (auto& [id, peer] : peers_) {
-        if (!peer.stale.take_verdict()) continue;
-        for (Link& link : peer.links)
-            renew(peer, link, "libknet takes packets for duplicates, as it can after a restart of that node", now);
-    }
-}
-
-void Links::renew(Peer& peer, Link& link, const char* why, Instant now) {
-    say(log::Level::notice,
-        "link " + std::to_string(link.id.link) + " to node " + std::to_string(link.id.peer) + " is set up anew: " + why);
+void Links::renew(Peer& peer, Link& link, Instant now) {
+    say(log::Level::notice, "link " + std::to_string(link.id.link) + " to node " + std::to_string(link.id.peer) +
+                                " is set up anew: libknet has failed to measure the MTU of the link");
     orders_.emplace_back(RenewLink{link.id});
     link.traffic = {};
     link.pings = {{config_.links[link.id.link].ping_interval}};
     if (peer.route != Route()) peer.route.reset();
     renewed_ = now;
+}
+
+// libknet has news as soon as it has switched the links off, so they are on again within a millisecond.
+void Links::forget_stale_numbers() {
+    for (auto& [id, peer] : peers_) {
+        const bool dropped = peer.stale.take_dropped();
+        const bool stale = peer.reached && (peer.switched_off || dropped || peer.stale.has_predecessor(peer.session_since));
+        if (std::exchange(peer.switched_off, stale) == stale) {
+            if (stale) orders_.emplace_back(EndMeasurement{});  // It holds the lock that libknet needs for the change.
+            continue;
+        }
+        orders_.emplace_back(SwitchLinks{id, !stale});
+        if (!dropped) continue;
+        say(log::Level::notice, "libknet has taken packets of node " + std::to_string(id) +
+                                    " for duplicates, as it can after a restart of that node; it now accepts them again");
+    }
 }
 
 void Links::check_invariants() const {

@@ -44,7 +44,7 @@ public:
     // These are as in Transport.
     void stalled() { stalled_ = true; }
     void doubt(NodeId id, Instant now, Instant session_since);
-    void vouch(NodeId id, Instant answered);
+    void vouch(NodeId id, Instant answered, Instant session_since);
     // False: there is no such link.
     bool ping(LinkId id);
 
@@ -90,7 +90,8 @@ private:
     struct Peer {
         std::vector<Link> links;  // by their numbers
         bool reached = false;
-        Instant vouched;
+        bool switched_off = false;  // until libknet no longer reaches it
+        Instant vouched, session_since;
         std::optional<Route> route = Route();  // as libknet has it; none: not known
         Detour detour;
         StaleNumbers stale;
@@ -107,8 +108,8 @@ private:
     PathSearch::Look look_at_paths(Instant now) const;
     void search_paths(Instant now);
     void renew_unused_links(Instant now);
-    void renew_stale_links(Instant now);
-    void renew(Peer& peer, Link& link, const char* why, Instant now);
+    void renew(Peer& peer, Link& link, Instant now);
+    void forget_stale_numbers();
     void say(log::Level level, std::string text) { orders_.emplace_back(Log{level, std::move(text)}); }
     void check_invariants() const;
 

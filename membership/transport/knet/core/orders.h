@@ -62,6 +62,12 @@ struct SetRoute {
 struct RenewLink {
     LinkId id;
 };
+// Switches all links to a node off or on. They stay up meanwhile. Once libknet has noticed that none is on, it has
+// forgotten the numbers of that node's packets.
+struct SwitchLinks {
+    NodeId peer = 0;
+    bool on = false;
+};
 // It also has all paths measured again, unless a measurement is going on.
 struct LimitPackets {
     std::uint32_t bytes = 0;  // of an IP packet; 0: as measured
@@ -72,6 +78,6 @@ struct Log {
     log::Level level;
     std::string text;
 };
-using Order = std::variant<SetPings, SetRoute, RenewLink, LimitPackets, EndMeasurement, Log>;
+using Order = std::variant<SetPings, SetRoute, RenewLink, SwitchLinks, LimitPackets, EndMeasurement, Log>;
 
 }  // namespace motet::transport::knet

@@ -23,7 +23,7 @@ protected:
             now_ = now_ + milliseconds(250);
             ++sample_.kinds[Sample::kPing].tx_packets;
             sample_.kinds[Sample::kPong].rx_packets += answers_ ? 1 : 0;
-            if (heartbeats_) links_.vouch(2, now_);
+            if (heartbeats_) links_.vouch(2, now_, {});
             links_.on_time({&sample_, 1}, noted_, std::max(sample_.mtu, 421U), now_);
             for (Order& order : links_.take_orders()) orders_.push_back(std::move(order));
         }
@@ -39,6 +39,11 @@ protected:
         return std::ranges::any_of(orders_, [](const Order& order) { return std::holds_alternative<Kind>(order); });
     }
 
+    std::optional<bool> switched() const {
+        for (const Order& order : orders_)
+            if (const auto* const links = std::get_if<SwitchLinks>(&order)) return links->on;
+        return std::nullopt;
+    }
     bool ordered_limit() const {
         return std::ranges::any_of(orders_, [](const Order& order) {
             return std::holds_alternative<LimitPackets>(order) && std::get<LimitPackets>(order).bytes != 0;
@@ -77,25 +82,40 @@ TEST_F(KnetLinks, ALimitEndsMeasurementsThatFailEachTime) {
 
 TEST_F(KnetLinks, DroppedPacketsCountAfterASilenceOfANodeWithoutHeartbeats) {
     receive(10, 100, 0);
-    EXPECT_FALSE(ordered<RenewLink>());
+    EXPECT_EQ(switched(), std::nullopt);
     answers_ = false;
     run(seconds(2));
     answers_ = true;
     receive(10, 100, 0);
-    EXPECT_TRUE(ordered<RenewLink>());
+    EXPECT_EQ(switched(), false);
 }
 
 TEST_F(KnetLinks, PartsOfLongFramesAndRareDuplicatesAreNotTakenForARestart) {
     links_.doubt(2, now_, {});
     receive(500, 415, 0);
-    EXPECT_FALSE(ordered<RenewLink>());
+    EXPECT_EQ(switched(), std::nullopt);
     receive(100, 100, 50);
-    EXPECT_FALSE(ordered<RenewLink>());
-    links_.doubt(2, now_, now_);
-    receive(100, 100, 90);
-    EXPECT_FALSE(ordered<RenewLink>());
-    receive(100, 100, 50);
-    EXPECT_TRUE(ordered<RenewLink>());
+    EXPECT_EQ(switched(), std::nullopt);
+}
+
+TEST_F(KnetLinks, TheLinksToANewProcessAreOffUntilLibknetHasNoticedIt) {
+    links_.vouch(2, {}, now_);
+    receive(10, 100, 10);
+    run(seconds(5));
+    EXPECT_EQ(switched(), std::nullopt);
+    links_.vouch(2, {}, now_);
+    run(milliseconds(250));
+    EXPECT_EQ(switched(), false);
+    run(milliseconds(250));
+    EXPECT_EQ(switched(), std::nullopt);
+    EXPECT_TRUE(ordered<EndMeasurement>());
+    sample_.reachable = false;
+    run(milliseconds(250));
+    EXPECT_EQ(switched(), true);
+    sample_.reachable = true;
+    run(milliseconds(250));
+    receive(10, 100, 10);
+    EXPECT_EQ(switched(), std::nullopt);
 }
 
 TEST_F(KnetLinks, AConfiguredSizeIsAnUpperBound) {
