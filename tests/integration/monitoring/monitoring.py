@@ -63,6 +63,14 @@ def check_names(checks: Checks, text: str) -> None:
         checks.that(f"nodes publish what is asked for: {expression[:70]}", not missing, missing)
 
 
+def check_colours(checks: Checks) -> None:
+    """Grafana ignores the mappings of a timeline that has thresholds."""
+    with open(os.path.join(MONITORING, "dashboard.json"), encoding="utf-8") as file:
+        shown = next(one for one in json.load(file)["panels"] if one["title"] == "Health over time")["fieldConfig"]["defaults"]
+    colours = {state["color"] for state in shown["mappings"][0]["options"].values()}
+    checks.that("each state of Health has its own colour", len(colours) == 4 and "thresholds" not in shown, shown)
+
+
 def check_units(checks: Checks, text: str) -> None:
     units = {line.split(" ")[2]: line.split(" ")[3] for line in text.splitlines() if line.startswith("# UNIT ")}
     odd = [name for name in families(text) if name.endswith(("_seconds", "_bytes")) and not name.endswith("_" + units.get(name, "?"))]
@@ -97,6 +105,7 @@ def main() -> None:
             checks.that(f"a ring of two: {line}", shown, node.log()[-2000:])
         text = node.ctl("metrics").stdout
     check_names(checks, text)
+    check_colours(checks)
     check_units(checks, text)
     check_with_promtool(checks, text)
     checks.end()

@@ -73,9 +73,11 @@ def dead(cluster, prometheus):
     checks.that("and has it in the history of Health", health == {"1": 1, "2": 1, "3": 3}, health)
 
 
-def cut_off(cluster, _):
+def cut_off(cluster, prometheus):
     cluster.node(3).cable(False)
     notifies_once(("MotetNotQuorate", "3"))
+    shown = panel(prometheus, "Not reached by the others", "node")
+    checks.that("the dashboard names only that node", shown == {"3": 2}, shown)
 
 
 def short(cluster, _):
