@@ -27,7 +27,7 @@ from releases import RELEASES
 
 COMMITS = list(RELEASES.values())
 # The lint has passed on this commit. A source takes clang-tidy up to a minute, so move it on to the last commit that has passed CI.
-ANALYSED = "24900e33"
+ANALYSED = "8a416cbb"
 COMPILER = shlex.split(os.environ.get("CXX", "c++"))
 CACHED = "from the cache"
 FORMAT, TIDY = "clang-format-22", "clang-tidy-22"
