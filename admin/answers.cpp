@@ -5,6 +5,7 @@
 #include "libs/loop/loop.h"
 #include "libs/metrics/openmetrics.h"
 #include "libs/metrics/publishers.h"
+#include "libs/status/summary.h"
 
 namespace motet::admin {
 namespace {
@@ -57,6 +58,21 @@ std::string Answers::status(std::string_view request) {
         if (request == "status" || name == "supervisor" || (request == "members") == (name == "membership"))
             out += section(name, one.body, one.age_ms);
     return out;
+}
+
+std::string Answers::summary() {
+    const health::Answer all = read();
+    const auto supervisor = health::read<status::Supervisor>(health::section(all, "supervisor"));
+    const health::Diagnosis diagnosis = health::diagnose(all);
+    return status::to_json(status::Summary{.release = supervisor.version,
+                                           .key_fingerprint = supervisor.key_fingerprint,
+                                           .config_version = supervisor.config_version,
+                                           .file_changed = supervisor.file_changed.value_or(false),
+                                           .key_changed = supervisor.key_changed.value_or(false),
+                                           .quorate = health::flag_of(health::section(all, "quorum"), "quorate", false),
+                                           .health = std::to_underlying(diagnosis.health),
+                                           .troubles = {diagnosis.troubles},
+                                           .restart_needed_for = supervisor.restart_needed_for});
 }
 
 std::string Answers::ignored_config() {

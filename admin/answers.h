@@ -21,6 +21,9 @@ public:
     // A line for each: type (a number of ValueType), name, value. Also of a process that hangs or is gone: its last ones.
     std::string values() const;
     std::string ignored_config();
+    // A status::Summary.
+    std::string summary();
+    status::Membership membership() { return health::read<status::Membership>(health::section(read(), "membership")); }
     health::Diagnosis diagnosis() { return health::diagnose(read()); }
     // Changes with the pages, but not when only their numbers do, unless one becomes zero or ceases to be.
     std::uint64_t digest() const;

@@ -51,6 +51,8 @@ constexpr Field kFields[] = {
     {EventKind::view, "silent", Type::numbers},
     {EventKind::view, "unanswering", Type::numbers},
     {EventKind::view, "lossy", Type::numbers},
+    {EventKind::view, "faded", Type::numbers},
+    {EventKind::view, "message_missed", Type::flag},
     {EventKind::view, "refused", Type::numbers},
     {EventKind::view, "unwatched", Type::numbers},
     {EventKind::view, "links", Type::numbers},
@@ -59,6 +61,7 @@ constexpr Field kFields[] = {
     {EventKind::quorum, "quorate", Type::flag},
     {EventKind::quorum, "reason", Type::text},
     {EventKind::quorum, "reason_name", Type::text},
+    {EventKind::quorum, "membership_hangs", Type::flag},
     {EventKind::client, "client_pid", Type::number},
 };
 

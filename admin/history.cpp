@@ -196,9 +196,10 @@ int AuditLog::open_file() {
 }
 
 int AuditLog::shorten(off_t size) {
-    if (size <= kFileMax) return 0;
+    if (size <= std::max(kFileMax, 2 * rewritten_)) return 0;
     std::string all;
     for (const std::string& line : kept_now()) all += line + "\n";
+    rewritten_ = static_cast<off_t>(all.size());
     Shared::Answer fresh = open(File::new_audit);
     if (!fresh.file) return fresh.error;
     if (const int failure = write_whole(fresh.file.get(), all); failure != 0) return failure;

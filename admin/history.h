@@ -95,6 +95,7 @@ private:
     int shorten(off_t size) override;
 
     Ledger ledger_;
+    off_t rewritten_ = 0;  // Entries with many changes may fill the file by themselves.
 };
 
 // Both, by their time, a line each.

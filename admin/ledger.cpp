@@ -14,7 +14,8 @@ void Ledger::add(std::string line) {
     const std::string share = health::text_of(event, "uid") + " " + action;
     entries_.push_back({std::move(line), allowed, share,
                         share + " " + health::text_of(event, "request") + " " + health::text_of(event, "subject") + " " +
-                            health::text_of(event, "typed_by") + " " + health::text_of(event, "key_fingerprint")});
+                            health::text_of(event, "typed_by") + " " + health::text_of(event, "key_fingerprint") +
+                            (event.contains("changes") ? " " + health::text_of(event, "text") : "")});
     Room& room = rooms_.at(allowed ? 1 : 0);
     ++room.shares[share];
     ++room.whats[entries_.back().what];

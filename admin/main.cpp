@@ -12,6 +12,7 @@
 #include "admin/answers.h"
 #include "admin/history.h"
 #include "admin/logs.h"
+#include "admin/members.h"
 #include "admin/requests.h"
 #include "libs/base/json.h"
 #include "libs/metrics/values.h"
@@ -79,15 +80,19 @@ public:
         for (std::size_t i = 0; i < all.size(); ++i) starts.at(i).set_value(all.at(i));
         for (control::Message message;;) {
             const Instant soon = early_.empty() ? kNever : loop::monotonic_now() + milliseconds(2);
-            const auto ready = poller_.wait(std::min({publish_due_, requests_.deadline(), soon}));
+            const auto ready = poller_.wait(std::min({publish_due_, requests_.deadline(), members_.deadline(), soon}));
             now_ = loop::monotonic_now();
             for (const loop::Ready& one : ready) {
-                if (one.tag != kControlTag) requests_.on_ready(one.tag, now_);
+                if (one.tag == Members::kTag)
+                    members_.on_ready(now_);
+                else if (one.tag != kControlTag)
+                    requests_.on_ready(one.tag, now_);
                 for (int i = 0; one.tag == kControlTag && i < kControlPerWake && receive(message); ++i) on_message(message);
             }
             // An answer without the earlier events would be wrong, but a disk that hangs must not keep all answers back.
             if ((events_.loaded() && audit_.loaded()) || now_ - started_ >= kLoadMax)
                 for (auto& [client, socket] : std::exchange(early_, {})) requests_.adopt(client, std::move(socket), now_);
+            members_.on_time(now_);
             requests_.on_time(now_);
             if (now_ >= publish_due_) publish();
         }
@@ -114,15 +119,17 @@ private:
                 return;
             case control::Type::flight_data_saved: {
                 const std::string text(as_text(message.body));
-                return requests_.finish(message.as<control::FlightDataSaved>().done != 0 ? section("file", text) + "end\n"
+                return requests_.finish("flight-data",
+                                        message.as<control::FlightDataSaved>().done != 0 ? section("file", text) + "end\n"
                                                                                          : "error " + text + "\n",
                                         now_);
             }
+            case control::Type::inquiry_line: return members_.take_line(message);
             default: return shared_.on_answer(message);
         }
     }
 
-    std::optional<std::string> answer(const std::string& request, const control::ConnEntry& client) {
+    Requests::Reply answer(const std::string& request, const control::ConnEntry& client) {
         const auto role = static_cast<config::Role>(client.role);
         constexpr std::string_view kAudit = "audit ";
         // Only these two do more than read.
@@ -133,17 +140,19 @@ private:
             const control::Action action = role == config::Role::none ? control::Action::connect : control::Action::other;
             control::send(control::kChildFd,
                           control::header_of(control::Audit{client.id, static_cast<std::uint64_t>(action), 0, 1}),
-                          as_bytes("motetctl\n" + request));
+                          as_bytes("motetctl\n" + request.substr(0, control::kLineMax)));
             return "error permission denied. Ask as root, or as a user whom uidgid gives at least the role " +
                    std::string(name(needs)) + ".\n";
         }
         if (request.starts_with(kAudit)) {
             const control::Audit entry{client.id, static_cast<std::uint64_t>(control::Action::other), 1, 1};
-            const std::string text = ("motetctl\n" + request.substr(kAudit.size())).substr(0, control::kLineMax);
+            const std::string text = "motetctl\n" + request.substr(kAudit.size());
             return control::send(control::kChildFd, control::header_of(entry), as_bytes(text))
                        ? "end\n"
                        : "again the supervisor takes no entry\n";
         }
+        if (members_.begin(request, now_))
+            return {inquiry::Asker::kRoundMax + seconds(1), "error the members have not answered in time\n"};
         if (request == "values") compared_ = diagnosed_ = {};
         publish();
         if (request == "status" || request == "members" || request == "groups" || request == "quorum")
@@ -156,9 +165,9 @@ private:
         if (request == "ignored-config") return answers_.ignored_config() + "end\n";
         if (request != "flight-data")
             return "error unknown request; known are status, members, groups, quorum, events, values, configuration, "
-                   "ignored-config, flight-data\n";
+                   "ignored-config, summaries-of-members, events-of-members, flight-data\n";
         control::send(control::kChildFd, control::header_of(control::FlightData{}));
-        return std::nullopt;
+        return {seconds(2), "error the disk of the state directory has taken nothing for 2 s\n"};
     }
 
     Troubles troubles() {
@@ -217,8 +226,8 @@ private:
     EventLog events_{shared_};
     AuditLog audit_{shared_};
     Answers answers_;
-    Requests requests_{poller_, [this](const auto& request, const auto& client) { return answer(request, client); },
-                       "error the disk of the state directory has taken nothing for 2 s\n"};
+    Requests requests_{poller_, [this](const auto& request, const auto& client) { return answer(request, client); }};
+    Members members_{poller_, answers_, requests_, [this] { return merged(events_, audit_); }, loop::monotonic_now()};
     std::vector<std::pair<control::ConnEntry, UniqueFd>> early_;
     std::string name_, config_file_;
     Instant started_ = loop::monotonic_now(), now_ = started_, publish_due_ = kNever, compared_{}, diagnosed_{}, judged_{};

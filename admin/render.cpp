@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "admin/event_fields.h"
+#include "libs/base/text.h"
 #include "libs/metrics/recorder.h"
 #include "libs/spool/lines.h"
 
@@ -28,6 +29,7 @@ std::string quotable(std::string_view text, std::size_t most) {
 struct Audited {
     std::string program, request, subject, role, action, text;
     std::string sudo_user, key, typed_by;  // of a command
+    std::vector<std::string> changes;      // of the settings, by a command or a reload
     uid_t login = kNoLogin;
 
     explicit Audited(const spool::Record& entry)
@@ -36,13 +38,22 @@ struct Audited {
         const std::size_t end = std::min(both.find('\n'), both.size());
         request = quotable(both.substr(0, end), kRequestMax);
         std::string_view rest = both.substr(std::min(end + 1, both.size()));
-        // From motetctl's agent, which is root: three fields and the command, with tabs between them.
+        // The supervisor's own entries have no client.
+        if (entry.is.allowed && entry.is.pid == 0 && request.empty()) {
+            action = "change", role = "root";
+            take_changes(rest);
+            text = "a reload has changed " + joined(changes, "; ");
+            return;
+        }
+        // From motetctl's agent, which is root: three fields, the command and its changes, with tabs between them.
         if (entry.is.allowed && entry.process == "motet" && request == "motetctl") {
             action = "command";
             for (std::string* field : {&sudo_user, &key, &typed_by}) {
                 *field = quotable(rest.substr(0, rest.find('\t')), rest.size());
                 rest.remove_prefix(std::min(field->size() + 1, rest.size()));
             }
+            if (const std::size_t tab = rest.find('\t'); tab != std::string_view::npos)
+                take_changes(rest.substr(tab + 1)), rest = rest.substr(0, tab);
         }
         subject = quotable(rest, kSubjectMax);
         // Refusals that are counted together may come from several logins.
@@ -54,8 +65,13 @@ struct Audited {
         if (login != kNoLogin && login != entry.is.uid) text += "; login uid " + std::to_string(login);
         if (!sudo_user.empty()) text += "; by sudo of \"" + sudo_user + "\"";
         if (!typed_by.empty()) text += "; said to be typed by \"" + typed_by + "\"";
+        if (!changes.empty()) text += "; it changes " + joined(changes, "; ");
         if (entry.is.count > 1) text += "; this stands for " + std::to_string(entry.is.count) + " refusals";
         if (!entry.is.allowed && entry.is.role == config::Role::none) text += "; list the user under uidgid to allow it";
+    }
+
+    void take_changes(std::string_view all) {
+        for (const std::string& change : split(all, '\t')) changes.push_back(quotable(change, change.size()));
     }
 };
 
@@ -80,6 +96,7 @@ std::string audit_event(const spool::Record& entry) {
     if (!said.sudo_user.empty()) json.field("sudo_user", said.sudo_user);
     if (!said.typed_by.empty()) json.field("typed_by", said.typed_by);
     if (!said.key.empty()) json.field("key_fingerprint", said.key);
+    if (!said.changes.empty()) json.list("changes", said.changes);
     return json.field("count", entry.is.count).field("text", said.text).close().str();
 }
 
@@ -124,6 +141,7 @@ std::string with_fields(const spool::Record& entry, int facility) {
     if (!said.sudo_user.empty()) more += "MOTET_SUDO_USER=" + said.sudo_user + "\n";
     if (!said.typed_by.empty()) more += "MOTET_TYPED_BY=" + said.typed_by + "\n";
     if (!said.key.empty()) more += "MOTET_KEY_FINGERPRINT=" + said.key + "\n";
+    for (const std::string& change : said.changes) more += "MOTET_CHANGE=" + change + "\n";
     return "MESSAGE=" + said.text + "\nPRIORITY=" + std::to_string(static_cast<int>(entry.is.level)) +
            "\nSYSLOG_IDENTIFIER=motet\nSYSLOG_FACILITY=" + std::to_string(LOG_FAC(facility)) +
            "\nMOTET_ACTION=" + said.action + "\nMOTET_ALLOWED=" + (entry.is.allowed ? "yes" : "no") +

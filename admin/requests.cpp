@@ -21,12 +21,13 @@ void Requests::on_ready(std::uint64_t id, Instant now) {
     if (client.phase == Client::Phase::waiting) return close(id);  // only its hang-up is listened for
     if (client.phase == Client::Phase::asking && !take(client, now)) return close(id);
     if (client.phase != Client::Phase::answered) return;
-    const ssize_t sent = send(client.socket.get(), client.text.data(), client.text.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    const std::string_view rest = std::string_view(*client.answer).substr(client.sent);
+    const ssize_t sent = send(client.socket.get(), rest.data(), rest.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
     if (sent > 0) {
-        client.text.erase(0, static_cast<std::size_t>(sent));
+        client.sent += static_cast<std::size_t>(sent);
         client.due = now + kPatience;
     }
-    if (client.text.empty() || (sent < 0 && errno != EAGAIN && errno != EINTR)) close(id);
+    if (client.sent == client.answer->size() || (sent < 0 && errno != EAGAIN && errno != EINTR)) close(id);
 }
 
 // Reads up to the end of the line. False: the client is gone.
@@ -34,31 +35,34 @@ bool Requests::take(Client& client, Instant now) {
     std::array<char, kRequestMax> bytes{};
     const ssize_t size = recv(client.socket.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
     if (size <= 0) return size < 0 && (errno == EAGAIN || errno == EINTR);
-    client.text.append(bytes.data(), static_cast<std::size_t>(size));
-    const std::size_t end = client.text.find('\n');
-    if (end == std::string::npos && client.text.size() <= kRequestMax) return true;
-    std::optional<std::string> answer = end > kRequestMax ? "error a request is one line of at most 4096 bytes\n"
-                                                          : answer_(client.text.substr(0, end), client.who);
-    if (answer) {
-        begin_answer(client, std::move(*answer), now);
+    client.request.append(bytes.data(), static_cast<std::size_t>(size));
+    const std::size_t end = client.request.find('\n');
+    if (end == std::string::npos && client.request.size() <= kRequestMax) return true;
+    client.request.resize(std::min(end, kRequestMax));
+    Reply reply =
+        end > kRequestMax ? "error a request is one line of at most 4096 bytes\n" : answer_(client.request, client.who);
+    client.answer = std::make_shared<const std::string>(std::move(reply.text));
+    if (reply.after == Duration{}) {
+        begin_answer(client, client.answer, now);
     } else {
         client.phase = Client::Phase::waiting;
-        client.due = now + kLaterMax;
+        client.due = now + reply.after;
         (void)!poller_.modify(client.socket.get(), client.who.id, {.read = false});
     }
     return true;
 }
 
-void Requests::begin_answer(Client& client, std::string answer, Instant now) {
+void Requests::begin_answer(Client& client, std::shared_ptr<const std::string> answer, Instant now) {
     client.phase = Client::Phase::answered;
-    client.text = std::move(answer);
+    client.answer = std::move(answer);
     client.due = now + kPatience;
     (void)!poller_.modify(client.socket.get(), client.who.id, {.read = false, .write = true});
 }
 
-void Requests::finish(const std::string& answer, Instant now) {
+void Requests::finish(std::string_view request, const std::string& answer, Instant now) {
+    const auto shared = std::make_shared<const std::string>(answer);
     for (auto& [id, client] : clients_)
-        if (client.phase == Client::Phase::waiting) begin_answer(client, answer, now);
+        if (client.phase == Client::Phase::waiting && client.request == request) begin_answer(client, shared, now);
 }
 
 // The supervisor has the socket open too.
@@ -73,7 +77,7 @@ void Requests::on_time(Instant now) {
     for (auto at = clients_.begin(); at != clients_.end();) {
         Client& client = (at++)->second;
         if (client.due <= now)
-            client.phase == Client::Phase::waiting ? begin_answer(client, late_, now) : close(client.who.id);
+            client.phase == Client::Phase::waiting ? begin_answer(client, client.answer, now) : close(client.who.id);
     }
     while (!closed_.empty() && control::send(control::kChildFd, control::header_of(control::Drop{closed_.back()})))
         closed_.pop_back();

@@ -61,7 +61,7 @@ noinst_LTLIBRARIES += membership/trial/libtrial.la
 membership_trial_libtrial_la_SOURCES = membership/trial/probe.cpp membership/trial/probe.h membership/trial/trial.cpp membership/trial/trial.h
 
 pkglibexec_PROGRAMS += motet-membership
-motet_membership_SOURCES = membership/process/hints.h membership/process/link_trial.cpp membership/process/main.cpp \
+motet_membership_SOURCES = membership/process/hints.h membership/process/inquiries.cpp membership/process/link_trial.cpp membership/process/main.cpp \
 	membership/process/open_transport.cpp membership/process/outbox.h membership/process/process.cpp \
 	membership/process/process.h membership/process/reconfigure.cpp membership/process/settings.cpp \
 	membership/process/settings.h membership/process/slow_start.h membership/process/standstill.h \

@@ -2,8 +2,7 @@
 
 #include "libs/base/format.h"
 #include "libs/base/text.h"
-#include "libs/config/changes.h"
-#include "libs/config/defined.h"
+#include "libs/config/audited_changes.h"
 #include "libs/config/key_access.h"
 #include "libs/config/live.h"
 #include "libs/config/totem_settings.h"
@@ -13,11 +12,6 @@ namespace motet::reader {
 namespace {
 
 constexpr std::size_t kChangesShown = 64;  // further ones are counted
-
-std::string for_log(const config::Change& change) {
-    if (config::defines(change.key)) return config::describe(change);
-    return change.key + (!change.before ? " is new" : !change.after ? " is gone" : " has changed");
-}
 
 }  // namespace
 
@@ -32,6 +26,7 @@ config::Report report_on(const config::Snapshot* running, const config::Snapshot
     config::Snapshot public_part = fresh;  // the supervisor takes the key out of what it runs with
     public_part.erase("totem.key");
     report.encryption_changed = config::encryption_changed(*running, public_part);
+    report.audited = config::audited_changes(*running, public_part);
     std::vector<std::string>& lines = report.changes;
     lines = address_changes(*running, fresh);
     for (const config::Change& change : config::changes(*running, public_part)) lines.push_back(for_log(change));

@@ -59,6 +59,7 @@ bool Supervisor::hand_over(std::size_t index) {
 }
 
 void Supervisor::on_ready(std::size_t index) {
+    if (index == kMembership || index == children_.plan().admin()) children_.link_admin();
     reloads_.on_child_ready(index);
     cancel_wait_for_all();
     status_.publish();  // who waits for us to be ready looks at once

@@ -13,7 +13,7 @@ groups:
           severity: critical
         annotations:
           summary: "Motet on {{ $labels.instance }} does not answer"
-          description: "It has stopped, or its machine is down. `motetctl why --all` on any node tells what is known."
+          description: "It has stopped, or its machine is down. `motetctl why` on any node tells what is known."
 
       # One alert for each message of Health. The labels `name` and `severity` come from the metric.
       - alert: MotetHealth
@@ -30,7 +30,7 @@ groups:
           name: node-absent
         annotations:
           summary: "node-absent on {{ $labels.instance }}"
-          description: "`motetctl status` on the node shows who is missing, and `motetctl why --all` tells why."
+          description: "`motetctl status` on the node shows who is missing, and `motetctl why` tells why."
 
       # This message also stands while a command runs, and a restart of all nodes has to wait for their resources.
       - alert: MotetHealth

@@ -17,8 +17,8 @@ struct Report {
     bool encryption_changed = false, moved = false;  // as in changes.h, from the running configuration
     std::vector<std::string> changes;                // for people
     std::vector<std::string> waiting;                // keys that need a restart
-    std::vector<std::string> warnings;
-    MOTET_FIELDS(node_id, node_name, patience, needs_key, encryption_changed, moved, changes, waiting, warnings)
+    std::vector<std::string> warnings, audited;      // the second as in audited_changes.h
+    MOTET_FIELDS(node_id, node_name, patience, needs_key, encryption_changed, moved, changes, waiting, warnings, audited)
 };
 
 }  // namespace motet::config

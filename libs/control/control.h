@@ -65,6 +65,7 @@ enum class Type : std::uint32_t {
     system_log = 83,         // admin -> : body: a datagram for the system log or the journal
     outcome = 84,            // -> admin:
     flight_data_saved = 85,  // -> admin: body: the path, or why there is none
+    inquiry_line = 86,       // -> admin, membership: fds: an end of the line between them (inquiry_line.h)
 };
 // Descriptors of `start` and `start_admin`, in this order:
 //   worker:     config snapshot ro, status page rw, link socket, submit segment rw, delivery segment ro, state rw, overflow rw

@@ -11,7 +11,7 @@
 namespace motet::control {
 
 // Raise the mark when an inner format or its meaning changes. tests/lint/inner_formats.py notices most such changes.
-const char* inner_formats() { return "inner formats 9.5"; }
+const char* inner_formats() { return "inner formats 9.6"; }
 
 bool meet_supervisor(int argc, char** argv) {
     const char* const theirs = std::getenv(kFormatsVariable);

@@ -134,7 +134,7 @@ void add_of_lost(const Membership& ring, Troubles& out) {
     }
     if (back.empty()) return;
     const bool one = back.size() == 1;
-    out.push_back({"node-lost", formatted("{}{} back, but {} lost unannounced {} ago; motetctl why --all", back[0],
+    out.push_back({"node-lost", formatted("{}{} back, but {} lost unannounced {} ago; motetctl why", back[0],
                                           one ? " is" : formatted(" and {} more are", back.size() - 1),
                                           one ? "was" : "were", duration(ms_ago))});
 }

@@ -19,4 +19,6 @@ inline std::atomic_ref<std::uint64_t> sequence_of(std::span<const std::uint8_t> 
     return std::atomic_ref<std::uint64_t>(*reinterpret_cast<std::uint64_t*>(const_cast<std::uint8_t*>(area.data())));
 }
 
+void publish(std::span<std::uint8_t> area, const Head& head, std::span<const std::uint8_t> bytes);
+
 }  // namespace motet::metrics

@@ -1,5 +1,6 @@
 // Reads what values.h has published.
 #pragma once
+#include "libs/metrics/connections.h"
 #include "libs/metrics/values.h"
 
 namespace motet::metrics {

@@ -9,8 +9,6 @@
 #include "libs/metrics/value_area.h"
 
 namespace motet::metrics {
-namespace {
-
 void publish(std::span<std::uint8_t> area, const Head& head, ByteView bytes) {
     // A predecessor may have died in the middle: the sequence is made odd, whatever it was.
     const std::uint64_t writing = sequence_of(area).load(std::memory_order_relaxed) | 1;
@@ -20,8 +18,6 @@ void publish(std::span<std::uint8_t> area, const Head& head, ByteView bytes) {
     if (!bytes.empty()) std::memcpy(area.data() + kHeader, bytes.data(), bytes.size());
     sequence_of(area).store(writing + 1, std::memory_order_release);
 }
-
-}  // namespace
 
 void ValueWriter::begin() {
     staged_.clear();
@@ -58,14 +54,6 @@ void ValueWriter::commit(std::int64_t now_ns) {
 
 std::uint64_t values_sequence(std::span<const std::uint8_t> area) {
     return area.size() < kHeader ? 0 : sequence_of(area).load(std::memory_order_acquire) & ~std::uint64_t{1};
-}
-
-void write_connections(std::span<std::uint8_t> area, std::span<const ConnectionValues> connections, std::uint64_t closed) {
-    if (area.size() < kHeader) return;
-    connections = connections.first(std::min({connections.size(), kConnectionValuesMax, (area.size() - kHeader) / sizeof(ConnectionValues)}));
-    publish(area, {closed, static_cast<std::uint32_t>(getpid()), static_cast<std::uint32_t>(connections.size_bytes()),
-                   static_cast<std::uint32_t>(connections.size()), 0},
-            {reinterpret_cast<const std::uint8_t*>(connections.data()), connections.size_bytes()});
 }
 
 }  // namespace motet::metrics

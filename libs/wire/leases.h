@@ -35,8 +35,10 @@ struct LeaseTable {
     std::vector<NodeId> stopped = {};  // these have stopped in order, and have not been in a ring with this node since
     // The sequence of the node's last ring before it stopped in order, if it has had no vote since that could count.
     std::uint64_t stopped_in = 0;
+    bool witness_withholds = false;  // It answers and does not renew its lease. This is only told to people.
 
-    MOTET_FIELDS(epoch, ringless, entries, pending, outside, device, bad_links, disk_doubted_since, stopped, stopped_in)
+    MOTET_FIELDS(epoch, ringless, entries, pending, outside, device, bad_links, disk_doubted_since, stopped, stopped_in,
+                 witness_withholds)
     bool is_valid() const {
         return std::max({entries.size(), pending.size(), bad_links.size(), stopped.size()}) <= kNodesMax;
     }

@@ -9,7 +9,7 @@ libs_wire_libwire_la_SOURCES = libs/wire/client_cfg.h libs/wire/client_confdb.h 
 	libs/wire/commit_token.cpp libs/wire/commit_token.h \
 	libs/wire/hold_cancel.cpp libs/wire/hold_cancel.h \
 	libs/wire/heartbeat.cpp libs/wire/heartbeat.h libs/wire/link_report.cpp libs/wire/link_report.h \
-	libs/wire/departure.h libs/wire/file_rule.cpp libs/wire/file_rule.h \
+	libs/wire/departure.h libs/wire/inquiry.h libs/wire/file_rule.cpp libs/wire/file_rule.h \
 	libs/wire/leases.cpp libs/wire/leases.h libs/wire/fencers.h \
 	libs/wire/packing.cpp libs/wire/packing.h \
 	libs/wire/group.cpp libs/wire/group.h \

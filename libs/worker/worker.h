@@ -11,6 +11,7 @@
 #include "libs/ipc/server.h"
 #include "libs/loop/loop.h"
 #include "libs/metrics/status_page.h"
+#include "libs/metrics/connections.h"
 #include "libs/metrics/values.h"
 #include "libs/ring/ring.h"
 #include "libs/status/services.h"

@@ -259,6 +259,7 @@ void Leases::publish(Instant now, bool to_be_confirmed) {
         table.entries.push_back({quorum::kDeviceVoter, witness_.until()});
     else if (witness_.heard_until() > now)
         table.pending.push_back({quorum::kDeviceVoter, witness_.heard_until()});
+    table.witness_withholds = witness_.heard_until() > std::max(now, witness_.until()) + config_.timeout / 8;
     if (device_wait().until > now) table.device = wire::LeaseTable::Device::not_yet;
     // The next one comes just after the next round of probes, so that it has their answers.
     table_due_ = ringless_ ? kNever : next_multiple(now, round()) + round() / kRenewalsWithin;

@@ -221,6 +221,7 @@ void Process::yield() {
 transport::Received Process::receive() {
     if (!socket_ready_) return transport::Received::nothing;  // the poller tells
     const transport::Received got = transport_->receive([this](ByteView frame) {
+        if (take_inquiry(frame)) return;
         // A lease is granted from now on, however long this round has been held up.
         const bool token = frame.size() >= wire::kHeaderSize &&
                            frame[wire::kTypeAt] == static_cast<std::uint8_t>(wire::FrameType::orf_token);
@@ -285,6 +286,7 @@ void Process::handle(std::span<const loop::Ready> ready) {
             now_ = loop::monotonic_now();
             witness_.read(lifecycle_->phase() < node::Lifecycle::Phase::leaving ? node_.get() : nullptr, now_);
         }
+        if (r.tag == kTagInquiries) send_inquiries();
         probed |= r.tag == kTagTrial;
         control |= r.tag == kTagControl;
         if (r.tag >= kTagLink) links_->on_ready(r, now_);
@@ -324,6 +326,10 @@ bool Process::read_control() {
                 break;
             case control::Type::key: take_key(message); break;
             case control::Type::config: take_config(message); break;
+            case control::Type::inquiry_line:
+                if (!inquiry_line_) inquiry_line_.emplace(*poller_, kTagInquiries);
+                inquiry_line_->take(message);
+                break;
             default:
                 for (const int fd : message.fds) ::close(fd);
         }

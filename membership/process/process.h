@@ -7,6 +7,8 @@
 #include <set>
 #include <string>
 
+#include "libs/base/budget.h"
+#include "libs/control/inquiry_line.h"
 #include "libs/control/messages.h"
 #include "libs/loop/loop.h"
 #include "libs/loop/spin.h"
@@ -27,7 +29,8 @@
 namespace motet {
 
 // Tags of the process's poller; a link has kTagLink + the number of its worker.
-inline constexpr std::uint64_t kTagControl = 1, kTagTransport = 2, kTagWitness = 3, kTagTrial = 4, kTagLink = 16;
+inline constexpr std::uint64_t kTagControl = 1, kTagTransport = 2, kTagWitness = 3, kTagTrial = 4, kTagInquiries = 5,
+                               kTagLink = 16;
 Result<config::Snapshot> read_snapshot(int fd);
 
 class Process final : public node::Transport, public node::Lifecycle::Host {
@@ -50,7 +53,9 @@ public:
 
 private:
     void multicast(ByteView frame) override { transport_->multicast(frame); }
-    void multicast_to(std::span<const NodeId> members, ByteView frame) override { transport_->multicast_to(members, frame); }
+    void multicast_to(std::span<const NodeId> members, ByteView frame) override {
+        transport_->multicast_to(members, frame);
+    }
     void unicast(NodeId to, ByteView frame) override;
     void loop_back(ByteView frame) override { looped_.emplace_back(frame.begin(), frame.end()); }
     bool store_ring_sequence(std::uint64_t seq) override;
@@ -87,6 +92,11 @@ private:
     void ask_for_buffers();
     void answer_config(std::uint64_t number, const Status& done);
     void tick();
+    // inquiries.cpp
+    bool carries_inquiry(NodeId peer, ByteView contents) const;
+    void send_inquiries();
+    // False: it is another frame.
+    bool take_inquiry(ByteView frame);
     // link_trial.cpp
     void derive_trial_key();
     std::set<NodeId> unreached_members() const;
@@ -116,6 +126,8 @@ private:
     transport::RdmaStart rdma_start_;
 #endif
     WitnessContact witness_;
+    std::optional<control::InquiryLine> inquiry_line_;
+    Budget inquiries_sent_{2048, microseconds(100)};  // more than a sound motet-admin sends
     std::optional<transport::sealed::Secret> trial_key_;
     struct OpenTrial {
         trial::Trial core;

@@ -51,6 +51,7 @@ public:
     bool start_worker(std::size_t index);
     bool start_unlinked(std::size_t index, const control::Header& start, ByteView body, std::vector<int> fds);
     bool send_pages(int socket) const;
+    void link_admin();
     // False: it cannot be told. Where its socket is full it is still owed.
     bool send_go(std::size_t index);
 

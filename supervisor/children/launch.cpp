@@ -132,6 +132,15 @@ bool Children::send_pages(int socket) const {
     return control::send(socket, control::header_of(control::Type::pages), as_bytes(names), fds);
 }
 
+// If one of the two is away, the other sees the line closed, and both get a new one when it is back.
+void Children::link_admin() {
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) != 0) return;
+    const UniqueFd one(ends[0]), other(ends[1]);
+    tell(kMembership, control::header_of(control::Type::inquiry_line), {}, {&ends[0], 1});
+    tell(plan_.admin(), control::header_of(control::Type::inquiry_line), {}, {&ends[1], 1});
+}
+
 // This confirms to membership that the clients are disconnected. A full socket loses the message, but not the hang-up.
 void Children::cut_link(std::size_t index) {
     Child& child = children_[index];

@@ -357,7 +357,7 @@ void Clients::on_audit(std::size_t index, const control::Message& message) {
                   .role = static_cast<Role>(client->entry.role),
                   .count = std::clamp<std::uint64_t>(said.count, 1, UINT32_MAX)},
            .process = plan.is_admin ? "motet" : plan.name,
-           .text = std::string(as_text(message.body).substr(0, control::kLineMax)),
+           .text = std::string(as_text(message.body).substr(0, plan.is_admin ? spool::kTextMax : control::kLineMax)),
            .label = client->program.empty() ? client->entry.process : client->program,
            .fields = client->login});
 }

@@ -221,6 +221,10 @@ void Reloads::switch_over(std::uint64_t number) {
     const config::Report& report = node_.configuration.report;
     last_changes_ = report.changes;
     if (rekeyed && node_.key) last_changes_.push_back("the key is now " + fingerprint(node_.key));
+    std::vector<std::string> audited = report.audited;
+    if (rekeyed && node_.key) audited.push_back(last_changes_.back());
+    for (const std::string& changes : audited)
+        logging::note({.is = {.kind = spool::Kind::audit, .allowed = true}, .process = "motet", .text = "\n" + changes});
     for (const std::string& change : last_changes_) MOTET_LOG(notice, "reload: %s", change.c_str());
     if (last_changes_.empty())
         MOTET_LOG(notice, "%s: no setting has changed that can change while the node runs", node_.config_file.c_str());

@@ -35,6 +35,7 @@ ROOMS_http_fuzz := $(ENGINE) workers/metrics
 ROOMS_rdma_fuzz := libs/base libs/wire libs/seal libs/net membership/transport/sealed membership/transport/rdma membership/transport/common
 ROOMS_udps_fuzz := libs/base libs/wire libs/loop libs/seal libs/net membership/transport/sealed membership/transport/udps membership/transport/common
 ROOMS_heartbeat_fuzz := libs/base libs/wire libs/witness libs/seal libs/net membership/leases membership/detector
+ROOMS_inquiry_fuzz := libs/base libs/wire admin
 ROOMS_trial_fuzz := libs/base libs/config membership/trial
 ROOMS_rsm_messages_fuzz := libs/base libs/rsm libs/rsm/core
 ROOMS_rsm_files_fuzz := libs/base libs/rsm libs/rsm/core
@@ -58,6 +59,7 @@ LIBS_texts_fuzz := -lcrypto
 # Of these rooms only a part; of all others everything but what only a program needs.
 PART_libs/ipc := backlog event_pool overflow server server_laggards server_output
 PART_libs/worker := journal requests start
+PART_admin := inquiry
 PART_tests/fuzz := exercise
 PART_membership/trial := probe trial
 PART_libs/witness := channel messages

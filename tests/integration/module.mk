@@ -67,6 +67,8 @@ cluster_scripts = \
 	tests/integration/monitoring/metrics.py \
 	tests/integration/monitoring/monitoring.py \
 	tests/integration/monitoring/views.py \
+	tests/integration/monitoring/without_ssh.py \
+	tests/integration/incidents/kernel_lines.py \
 	tests/integration/pacemaker/fencing.py \
 	tests/integration/pacemaker/pacemaker.py \
 	tests/integration/quorum/pair_with_witness.py \

@@ -23,6 +23,7 @@ BY_HAND = """
     libs/base/archive.h libs/base/event_fields.h libs/config/live.cpp libs/config/report.h libs/config/snapshot.cpp
     libs/control/audit.h libs/control/control.h libs/control/messages.h libs/feed/feed.cpp libs/feed/feed.h
     libs/metrics/recorder.cpp libs/metrics/status_page.cpp libs/metrics/status_page.h libs/metrics/value_area.h libs/metrics/values.h
+    libs/control/inquiry_line.h libs/metrics/connections.h
     libs/ring/layout.h libs/ring/state_page.h libs/sandbox/room.h libs/spool/record.h libs/spool/spool.cpp libs/spool/spool.h
     libs/status/kinds.h libs/status/membership.h libs/status/services.h libs/status/supervisor.h
     libs/ipc/backlog.h libs/ipc/event_pool.h libs/ipc/overflow.cpp libs/ipc/overflow.h libs/quorum/rule.h libs/wire/leases.cpp

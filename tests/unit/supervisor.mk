@@ -14,7 +14,7 @@ tests_unit_supervisor_tests_LDADD = supervisor/libsupervisor.la supervisor/mount
 TESTS += tests/unit/supervisor_tests
 check_PROGRAMS += tests/unit/admin_tests
 tests_unit_admin_tests_SOURCES = tests/unit/admin/event_fields_test.cpp tests/unit/admin/kept_events_test.cpp tests/unit/admin/ledger_test.cpp tests/unit/admin/output_test.cpp \
-	tests/unit/admin/spool_test.cpp
+	tests/unit/admin/inquiry_test.cpp tests/unit/admin/spool_test.cpp
 tests_unit_admin_tests_CPPFLAGS = $(unit_test_CPPFLAGS)
 tests_unit_admin_tests_LDADD = admin/libadmin.la $(GTEST_LIBS)
 TESTS += tests/unit/admin_tests

@@ -122,13 +122,15 @@ std::vector<Command> viewing_commands() {
         {"why",
          run_why,
          "[FILE]...",
-         "tell who was away and why; --all asks all nodes",
-         "--all --hours 72",
-         "It begins with the newest incident: the cause, the evidence, what to do, and a timeline of all nodes. The last "
-         "change of the ring and of quorum follows. It works "
+         "tell who was away and why",
+         "--hours 72",
+         "It begins with the newest incident: the cause, the evidence, what to do, and a timeline of all nodes. The other "
+         "members are asked over the ring, if that is encrypted. It works "
          "while Motet is down. FILE is what motetctl --json events printed on another node. It may also be the archive of "
          "motetctl report, packed or not, which is then read in the place of this node.",
-         {{"all", "", "ask the other nodes too, over ssh, and quote Pacemaker and the kernel"},
+         {{"all", "", "use ssh too, for the journals and for nodes outside the ring"},
+          {"local", "", "ask no member over the ring"},
+          {"verbose", "", "add orderly restarts, and the last change of the ring, of quorum and of clients"},
           {"hours", "N", "how far back to list incidents (default: 24)"}},
          Offer::file},
         {"timing", run_timing, "", "tell how long the token was waited for, and whether the token time is long enough",
@@ -235,7 +237,7 @@ std::vector<Command> changing_commands() {
          "--dry-run", "No node leaves the ring. " + ssh, risks},
         {"cluster", nullptr, "", "show, check, start or stop all nodes, with their Pacemaker"},
         {"cluster status", run_cluster_status, "", "show all nodes, the resources and the last fencing", "--json",
-         "Other nodes are reached by ssh."},
+         "The members of an encrypted ring are asked over the ring. Their units, and nodes outside the ring, need ssh."},
         {.name = "cluster check",
          .run = run_cluster_check,
          .about = "tell whether the loss of each node or network will be survived",

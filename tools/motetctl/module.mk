@@ -93,7 +93,7 @@ motetctl_SOURCES += tools/motetctl/commands.cpp tools/motetctl/commands.h tools/
 	tools/motetctl/remote/sudo.cpp tools/motetctl/remote/sudo.h \
 	tools/motetctl/remote/witness.cpp tools/motetctl/remote/witness.h \
 	tools/motetctl/remote/units.cpp tools/motetctl/remote/units.h \
-	tools/motetctl/view/report.cpp tools/motetctl/view/cluster_status.cpp
+	tools/motetctl/view/members.cpp tools/motetctl/view/members.h tools/motetctl/view/report.cpp tools/motetctl/view/cluster_status.cpp
 motetctl_SOURCES += tools/motetctl/config/reading.cpp tools/motetctl/config/reading.h tools/motetctl/config/needs.cpp tools/motetctl/config/needs.h tools/motetctl/view/report_parts.cpp
 motetctl_LDADD += libs/client/libcfg.la libs/client/libcpg.la libs/loop/libloop.la $(ARCHIVE_LIBS)
 # Flags of its own, so that the library's source is not shared with libtool's objects.

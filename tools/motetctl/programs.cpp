@@ -139,7 +139,7 @@ bool is_host(const std::string& text) {
 Program over_ssh(const std::string& host, const std::string& words, bool may_prompt) {
     if (!is_host(host)) return {{"false"}};
     Program ssh{{"ssh", "-T"}};
-    for (const char* option : {may_prompt ? "BatchMode=no" : "BatchMode=yes", "ConnectTimeout=5", "RemoteCommand=none",
+    for (const char* option : {may_prompt ? "BatchMode=no" : "BatchMode=yes", kSshConnectLimit, "RemoteCommand=none",
                                "ClearAllForwardings=yes", "ServerAliveInterval=10"})
         ssh.words.insert(ssh.words.end(), {"-o", option});
     ssh.words.insert(ssh.words.end(), {"--", host, "motetctl " + words});

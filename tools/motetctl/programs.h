@@ -35,6 +35,8 @@ Outcome collect(pid_t pid, int errors);
 // Names and addresses that ssh may be given: they come from files and pages of others, and must not look like options.
 bool is_host(const std::string& text);
 
+inline constexpr const char* kSshConnectLimit = "ConnectTimeout=5";
+
 // motetctl on another machine, by the user's own configuration of ssh. A shell reads `words` there, so they are constants.
 // For what is no host, a program that fails.
 Program over_ssh(const std::string& host, const std::string& words, bool may_prompt);

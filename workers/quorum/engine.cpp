@@ -163,7 +163,9 @@ void QuorumEngine::note_quorum(Reason reason, const std::string& why) {
     quorate_since_ = loop::monotonic_now();
     const bool quorate = reason == Reason::none;
     const std::string name(text_of(reason).name);
-    MOTET_EVENT(notice, EventFields(EventKind::quorum).flag("quorate", quorate).text("reason", why).text("reason_name", name), "%s",
+    EventFields fields = EventFields(EventKind::quorum).flag("quorate", quorate).text("reason", why).text("reason_name", name);
+    if (core_.membership_stands_still()) fields.flag("membership_hangs", true);
+    MOTET_EVENT(notice, fields, "%s",
                 (quorate ? "quorate: " + why : "not quorate: " + why + " [" + name + "]").c_str());
     log::write(log::Level::notice, "[QUORUM] This node is within the %s",   // for watchers of Corosync's log
                quorate ? "primary component and will provide service." : "non-primary component and will NOT provide any services.");

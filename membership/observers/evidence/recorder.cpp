@@ -65,7 +65,7 @@ EventFields Recorder::on_ring(const std::vector<NodeId>& members) {
     delays_.clear();  // they have cost nothing, or have been told
     members_ = members;
     told_ = {};
-    told_at_ = asked_at_ = {};
+    told_at_ = asked_at_ = stalled_at_ = {};
     EventFields fields(EventKind::view);
     fields.number("node", settings_.self().id).number("timeout_ms", timeout().ms()).number("settings", digest_);
     const bool multicast = settings_.transport == config::Transport::udp || settings_.transport == config::Transport::rdma;
@@ -156,6 +156,7 @@ Recorder::Findings Recorder::findings(Instant now) const {
         if (state == Contact::State::silent) found.silent.push_back(id);
         if (state == Contact::State::unanswering) found.unanswering.push_back(id);
         if (state == Contact::State::lossy) found.lossy.push_back(id);
+        if (peer.contact.faded()) found.faded.push_back(id);
         if (is_recent(peer.send_failed_at, now)) found.send_errno = peer.send_errno;
     }
     for (std::uint32_t n = 0; troubled && n < links_.size(); ++n) {
@@ -199,6 +200,8 @@ void Recorder::tell(const Findings& found, Instant now) {
     if (!found.lossy.empty()) fields.number("loss_permille", loss).number("round_trip_ms", round_trip);
     about("lossy", found.lossy,
           std::to_string(loss / 10) + " % loss and round trips of up to " + std::to_string(round_trip) + " ms with ");
+    about("faded", found.faded, "before that, many packets were lost with ");
+    if (is_recent(stalled_at_, now)) fields.flag("message_missed", true), say("tokens have passed, and a message has not");
     if (found.no_token) say("the token is lost");
     about("unwatched", unwatched(), "there are no heartbeats with ");
     if (text.empty()) say("no heartbeat is overdue");
@@ -214,6 +217,7 @@ void Recorder::tell(const Findings& found, Instant now) {
 
 void Recorder::look(Instant now) {
     while (!delays_.empty() && !is_recent(delays_.front().first, now)) delays_.pop_front();
+    if (const std::uint64_t stalls = node_.totem().stalls(); std::exchange(stalls_, stalls) != stalls) stalled_at_ = now;
     look_at_peers(now);
     look_at_interfaces(now);
     const Findings found = findings(now);
@@ -225,6 +229,9 @@ void Recorder::look(Instant now) {
 }
 
 void Recorder::on_departure(bool announced, Instant now) {
+    look_at_peers(now);
+    for (auto& [id, peer] : peers_)
+        if (!announced) peer.contact.on_departure(now);
     if (const Findings found = findings(now); !announced || found != Findings{}) tell(found, now);
 }
 

@@ -47,7 +47,7 @@ private:
     };
     // A change of any of these is news.
     struct Findings {
-        std::vector<NodeId> silent, unanswering, lossy, refused;
+        std::vector<NodeId> silent, unanswering, lossy, faded, refused;
         std::vector<std::uint32_t> no_carrier, no_address;
         int send_errno = 0;
         bool no_witness = false;
@@ -75,7 +75,8 @@ private:
     std::deque<std::pair<Instant, Duration>> delays_;  // of this process, the recent ones
     std::uint32_t digest_;
     Findings told_;
-    Instant told_at_, asked_at_;
+    std::uint64_t stalls_ = 0;
+    Instant told_at_, asked_at_, stalled_at_;
     // A link that flaps must not wear the disk. The first of these limits what is told while the ring works.
     Budget budget_{20, seconds(600)}, silences_{20, seconds(600)};
 };

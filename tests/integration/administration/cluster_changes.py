@@ -219,7 +219,7 @@ def shrinks(site: Site) -> None:
 def tells(site: Site) -> None:
     site.run(2, "systemctl", "stop")
     checks.that("a node that is down is critical", site.ctl(2, "health").returncode == 2)
-    why = site.ctl(2, "why").stdout
+    why = site.ctl(2, "why", "--verbose").stdout
     checks.that("why works while Motet is down", "node 4 was away for" in why and "does not run here" in why, why)
     with site.file(1).open("a") as file:
         file.write("# key: an old secret\n")

@@ -130,6 +130,8 @@ def audits(site):
     who = {"action": "command", "uid": 0, "sudo_user": "nobody", "typed_by": "nobody@n1", **login}
     for n in (1, 2):
         has_entry(site, n, f"node {n} names person, command and key", subject="key rotate", key_fingerprint=key(site), **who)
+        changes = [one for one in site.report(n, "events")["events"] if one.get("subject") == "key rotate" and "changes" in one]
+        checks.that(f"node {n} names what it has changed", changes and "totem.config_version: " in changes[0]["changes"][0], changes)
     has_entry(site, 2, "also if it was down", subject="cluster start", **who)
     has_entry(site, 1, "witness key leaves an entry", subject="witness key", **who)
     has_entry(site, 1, "other requests have the login uid", action="reload", **login)

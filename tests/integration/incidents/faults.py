@@ -126,6 +126,21 @@ def lossy(scene):
     scene.lose(*scene.draw.choice(((heavy, 0), (0, heavy), (both, both))))
 
 
+def rooms(inward):
+    """The line between two rooms fails. The room that the witness does not choose forms a ring of its own."""
+
+    def strike(scene):
+        scene.struck = [scene.victim, scene.others[0]]
+        scene.lose(inward, 100)
+        wait_for("two rings", lambda: all(node.members() == 2 for node in scene.cluster.nodes), 60)
+        wait_for("the witness's choice", lambda: sum(node.report("quorum").get("quorate", False) for node in scene.cluster.nodes) == 2, 60)
+        scene.struck = [node for node in scene.cluster.nodes if not node.report("quorum").get("quorate")]
+        scene.victim = scene.struck[0]
+        scene.others = [node for node in scene.cluster.nodes if node is not scene.victim]
+
+    return strike
+
+
 def full(scene):
     port = f"dev h{scene.victim.number}"
     scene.on_bridge(
@@ -219,6 +234,8 @@ FAULTS = {
     "firewall-in": (firewall(("input",)), "one-way-link", ALWAYS),
     "firewall-between": (lambda scene: scene.lose(100, 100), "firewall", NEVER),
     "one-way-between": (lambda scene: scene.lose(0, 100), "one-way-link", ALWAYS),
+    "rooms": (rooms(100), "firewall", NEVER),
+    "rooms-one-way": (rooms(0), "one-way-link", ALWAYS),
     "lossy": (lossy, "link-lossy", ALWAYS),
     "full": (full, "link-lossy", ALWAYS),
     "long-packets": (long_packets, "long-packets-lost", ALWAYS),
@@ -241,6 +258,7 @@ TELLING = {
     "out-of-memory": "Out of memory: Killed process",
     "failed-stop": "will be fenced: db failed there",
     "paused": "later: this process was not scheduled",
+    "rooms": "Cause The evidence fits each of these: switch-down",
     "carrier": "has lost its carrier",
     "address": "is gone",
     "firewall": "sending fails: Operation not permitted",

@@ -78,10 +78,10 @@ class Machine:
         wait_for("journald", lambda: self.cluster.run(self.node.number, "test", "-S", "/dev/log").returncode == 0, 30)
         self.kernel_says(4, "ACPI: _OSC evaluation for CPUs failed, trying _PDC")
 
-    def kernel_says(self, priority, words):
+    def kernel_says(self, priority, words, pause=0.1):
         """One at a time, as a read of the real device gives one line."""
         self.kernel_lines += 1
-        self.sh(f"echo '{priority},{self.kernel_lines},{time.monotonic_ns() // 1000},-;{words}' 1<>/dev/kmsg; sleep 0.1")
+        self.sh(f"echo '{priority},{self.kernel_lines},{time.monotonic_ns() // 1000},-;{words}' 1<>/dev/kmsg; sleep {pause}")
 
     def start_pacemaker(self, home):
         self.pacemaker = Pacemaker(self.cluster, self.node.number)

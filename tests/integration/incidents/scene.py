@@ -24,7 +24,7 @@ class Scene:
         self.struck, self.repairs, self.off = [self.victim], [], set()
         cluster.record.crashes_expected = True
         single_packets(cluster)
-        if cluster.n == 2:
+        if cluster.n % 2 == 0:
             set_quorum(cluster, SECTION)
         install_agents(cluster)
         self.machines = {node: Machine(node) for node in cluster.nodes}
@@ -35,7 +35,7 @@ class Scene:
             self.sh(node, f"mkfs.ext4 -q {node.file('disk')} 16M && mount -o loop {node.file('disk')} {STATE}")
             node.start()
         cluster.wait_members(cluster.n)
-        if cluster.n == 2:
+        if cluster.n % 2 == 0:
             OutsideVoter(cluster)
             wait_for("the witness's vote", lambda: all(map(has_vote, cluster.nodes)), 30)
         cluster.wait_leases()
@@ -50,6 +50,7 @@ class Scene:
         """The same scene, for a fault of another node."""
         other = copy.copy(self)
         other.victim, other.others = node, [one for one in self.cluster.nodes if one is not node]
+        other.struck = [node]
         return other
 
     def wait(self, seconds, done=lambda: False):
@@ -78,7 +79,9 @@ class Scene:
         self.cluster.network.on_bridge("sh", "-ec", command)
 
     def lose(self, inward=0, outward=0, longer_than=0):
-        ways = [(one, self.victim, inward) for one in self.others] + [(self.victim, one, outward) for one in self.others]
+        """Between the nodes that are struck and all others."""
+        pairs = [(one, other) for one in self.struck for other in self.cluster.nodes if other not in self.struck]
+        ways = [(other, one, inward) for one, other in pairs] + [(one, other, outward) for one, other in pairs]
         new = [Loss(a.number, b.number, percent, longer_than=longer_than) for a, b, percent in ways if percent]
         self.losses.extend(new)
         lose(self.cluster, self.losses)

@@ -4,8 +4,8 @@
 Half of the seeds have two faults: a trouble that the ring survives comes first, or a second fault strikes the same node or another one.
 Half run under Pacemaker, whose device cuts the power while the fault lasts. No answer may exclude a true cause, whether it is made from
 the events of all nodes or of one. Of two faults that would each have cost the same node, either one will do. The first screen has to tell
-the cause in 90 % of the cases in which a record or a journal has it. The nodes share one wall clock, so other clocks and a long time
-without power are put into their events afterwards."""
+the cause in 90 % of the cases in which a record or a journal has it, and in 95 % of the single faults. The nodes share one wall clock, so
+other clocks and a long time without power are put into their events afterwards."""
 
 import argparse
 import json
@@ -69,6 +69,8 @@ def strike(scene, fault, second):
         if scene.is_out():
             return second + " alone", {victim: [cause]}
     FAULTS[fault][0](scene)
+    if fault.startswith("rooms"):
+        return f"{second}, then {fault}" if second else fault, {node.number: [fault] for node in scene.struck}
     if second == "then":
         time.sleep(draw.uniform(0, TIMEOUT))
         FAULTS[later := draw.choice([name for name in SUDDEN if name[:8] != fault[:8]])][0](scene)
@@ -85,7 +87,8 @@ def play(seed, folder):
     """Leaves the report in the folder, and the truth, unless the ring has survived the fault."""
     draw = random.Random(seed)
     fault = list(FAULTS)[seed % len(FAULTS)]
-    size, transport = draw.choice((2, 3, 3, 5)), draw.choice(("knet" if has_knet() else "udps", "udps"))
+    size = 4 if fault.startswith("rooms") else draw.choice((2, 3, 3, 4, 5))
+    transport = draw.choice(("knet" if has_knet() else "udps", "udps"))
     fate = draw.choice(("fenced", "fenced", "fenced", "returns", "gone"))
     seconds = [*TROUBLES, "loss"] + ["beside"] * 4 * (fault in SUDDEN and size > 2) + ["then"] * 5 * (fault in OF_THE_NETWORK)
     second = draw.choice(seconds) if seed // len(FAULTS) % 2 else None
@@ -121,6 +124,8 @@ def play(seed, folder):
         cluster.wait_members(len(living), [node.number for node in living], 90)
         if flooded := not pacemaker and draw.random() < 0.25:
             scene.flood(draw.choice(living))
+        time.sleep(1)
+        (folder / "over-the-ring").write_text(living[0].ctl("--json", "why").stdout)
         for node in living:
             events = keep_report(node, folder)
             if not pacemaker and "out-of-memory" not in done:
@@ -148,15 +153,13 @@ def can_tell(truth, node, fault):
 
 
 def judge(program, folder):
-    """Whether the first screen tells the cause of each victim, and whether it could."""
+    """Whether the first screen tells the cause of each victim, whether it could, and whether there was one fault."""
     truth = json.loads((folder / "truth").read_text())
     case, victims = truth["case"], {int(node): faults for node, faults in truth["victims"].items()}
     said = [(one["nodes"], one["causes"]) for one in json.loads(why(program, folder, "--json", folder))["incidents"]]
     every = {cause for faults in victims.values() for cause in causes_of(faults)}
     # Where a key or file was changed, Motet was also stopped. A node that is back before its fencing is lost a second time by that.
     also_true = {"orderly-stop"} if any(cause.endswith("-differs") for cause in every) else set()
-    # docs/reference/incidents.md states this limit. The nodes' own kernels report none of these faults. Such an answer is not "told".
-    hiding = {"link-lossy"} if re.search("loss, then (long-packets|one-way-between|firewall-between)", case) else set()
     while len(said) > 1 and set(said[0][1]) == also_true:
         del said[0]
     lines = why(program, folder, folder).splitlines()
@@ -166,20 +169,22 @@ def judge(program, folder):
         # A witness may choose the victim, and nobody has missed a node that went down for good together with all others.
         unknown = "2 nodes" in case or ("power-of-all" in case and node == truth["gone"])
         named = next((set(causes) for nodes, causes in said if node in nodes or unknown), set())
-        true = causes_of(faults) | hiding | (also_true if node == truth["gone"] else set())
+        true = causes_of(faults) | (also_true if node == truth["gone"] else set())
         checks.that(f"{case}: the cause of node {node} is among those named", true & named, said)
         told &= any(re.search(f"Cause {cause}:", screen) for cause in causes_of(faults)) or any(
             TELLING[fault] in screen for fault in faults if fault in TELLING
         )
-    later = every | hiding | ({"machine-down"} if truth["fenced"] else set()) | ({"engine-killed"} if "Pacemaker" in case else set())
+    later = every | ({"machine-down"} if truth["fenced"] else set()) | ({"engine-killed"} if "Pacemaker" in case else set())
     checks.that(f"{case}: no later incident has a false cause", all(later & set(causes) for _, causes in said[1:]), said)
     for file in sorted(folder.glob("*/events.json")):
         alone = [set(one["causes"]) for one in json.loads(why(program, folder, "--json", file))["incidents"]]
-        checks.that(f"{case}: {file.parent.name} alone does not exclude it", alone and (every | also_true | hiding) & alone[0], alone)
+        checks.that(f"{case}: {file.parent.name} alone does not exclude it", alone and (every | also_true) & alone[0], alone)
+    asked = [set(one["causes"]) for one in json.loads((folder / "over-the-ring").read_text())["incidents"]]
+    checks.that(f"{case}: nor does the answer without ssh", asked and (every | also_true) & asked[0], asked)
     could = all(any(can_tell(truth, node, fault) for fault in faults) for node, faults in victims.items())
     shown = [(nodes, causes if len(causes) <= 4 else "not known") for nodes, causes in said]
     print(f"# {case}: {'told' if told else 'NOT TOLD' if could else 'nothing tells'}: {shown}", flush=True)
-    return told, could
+    return told, could, not re.search(", then | beside | alone", case)
 
 
 def main():
@@ -215,9 +220,11 @@ def main():
                 verdicts.append(judge(options.motetctl, folder))
             else:
                 print(f"# seed {seed}, {list(FAULTS)[seed % len(FAULTS)]}: no incident", flush=True)
-    told, could = sum(told for told, _ in verdicts), [told for told, could in verdicts if could]
+    told, could = sum(told for told, _, _ in verdicts), [told for told, could, _ in verdicts if could]
+    single = [told for told, could, single in verdicts if could and single]
     print(f"note - seeds from {options.seeds[0]}: the first screen tells {told} of {len(verdicts)} incidents", end="")
-    print(f", and {sum(could)} of the {len(could)} that the report can tell")
+    print(f", and {sum(could)} of the {len(could)} that the report can tell; of single faults {sum(single)} of {len(single)}")
+    checks.that("95 % of the single faults are told, or all but one", single.count(False) <= max(1, len(single) // 20), single)
     checks.that("90 % of those are told, or all but one", any(could) and could.count(False) <= max(1, len(could) // 10), could)
     checks.end()
 

@@ -70,7 +70,7 @@ tests:
           - exp_labels: {severity: critical, job: cluster, instance: a}
             exp_annotations:
               summary: "Motet on a does not answer"
-              description: "It has stopped, or its machine is down. `motetctl why --all` on any node tells what is known."
+              description: "It has stopped, or its machine is down. `motetctl why` on any node tells what is known."
       - eval_time: 3m
         alertname: MotetWitnessDead
         exp_alerts:

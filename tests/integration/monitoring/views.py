@@ -66,7 +66,7 @@ def main() -> None:
         fake = area.write("ssh", f"#!/bin/sh\nfor command; do :; done\nexec {programs}/$command\n")
         os.chmod(fake, 0o755)
         env = dict(first.env(), PATH=f"{area.dir}:{os.environ['PATH']}", MOTET_RUNTIME_DIR=third.run_dir)
-        p = first.client("motetctl", "--runtime-dir", first.run_dir, "why", "--all", env=env)
+        p = first.client("motetctl", "--runtime-dir", first.run_dir, "why", "--all", "--verbose", env=env)
         out, err = p.communicate(timeout=60)
         checks.that("why tells the last change of the ring", p.returncode == 0 and "The ring changed last at" in out, (out, err))
         recorded = "engine-killed" in out and "signal 9" in " ".join(out.split())

@@ -50,9 +50,12 @@ with Cluster(1, start=False, extra=EXTRA) as cluster:
     application = node.client(sys.executable, "-c", STORE, "plum-argument", start_new_session=True)
     try:
         assert application.stdout is not None and application.stdout.readline() == "stored\n"
-        file.write_text(file.read_text().replace("plum-", "plum-second-"))
+        file.write_text(file.read_text().replace("plum-", "plum-second-").replace("token: 1000", "token: 1100"))
         node.run("corosync-cfgtool", "-R").check_returncode()
         wait_for("the reload in the log", lambda: "x-db-password" in log.read_text(), 30)
+        changes = [one["changes"] for one in node.events(kind="audit", action="change")]
+        wanted = ["quorum.device.heuristics.exec_db has changed", "quorum.x-site has changed", "totem.token: 1000 -> 1100"]
+        checks.that("one entry of the audit log names the changes", changes == [[*wanted, "x-db-password has changed"]], changes)
         for key in KEYS:
             node.run("corosync-cmapctl", "-s", key, "str", f"plum-{key}").check_returncode()
         done = node.ctl("report", cluster.file("report.tar.gz"), timeout=120)
@@ -65,5 +68,5 @@ with Cluster(1, start=False, extra=EXTRA) as cluster:
     names = (*KEYS, "shop.pin", "x-db-password", "exec_db")
     checks.that("but the keys' names", all(f"{name}=(left out)" in parts["cmap"] for name in names), parts["cmap"])
     checks.that("also in the file and the log", all("x-db-password" in parts[name] for name in ("configuration", "logfile")))
-    checks.that("and Motet's own values", "totem.token=1000" in parts["cmap"] and "token: 1000" in parts["configuration"])
+    checks.that("and Motet's own values", "totem.token=1100" in parts["cmap"] and "token: 1100" in parts["configuration"])
 checks.end()

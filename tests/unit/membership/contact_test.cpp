@@ -62,6 +62,25 @@ TEST_F(ContactTest, OneDirectionIsToldFromLoss) {
     EXPECT_EQ(pass(8000, 0, false), State::silent);
 }
 
+TEST_F(ContactTest, ALinkThatDiesAfterLossesIsDeadSoonerThanHeavyLossExplains) {
+    EXPECT_EQ(pass(5000, 2, true), State::lossy);
+    EXPECT_EQ(pass(1250, 0, true), State::unanswering);
+    EXPECT_TRUE(contact.faded());
+    EXPECT_EQ(pass(6000, 0, true), State::unanswering);
+    EXPECT_FALSE(contact.faded()) << "it has been dead for long enough to cost the ring by itself";
+    pass(10'000, 1, true);
+    EXPECT_EQ(pass(5000, 10, true), State::lossy);
+    EXPECT_EQ(pass(1250, 0, true), State::lossy);
+}
+
+TEST_F(ContactTest, ABadLinkIsToldAtAnEarlyDeparture) {
+    contact.on_departure(now);
+    EXPECT_EQ(contact.state(), State::answering);
+    EXPECT_EQ(pass(1000, 0, false), State::answering);
+    contact.on_departure(now);
+    EXPECT_EQ(contact.state(), State::silent);
+}
+
 TEST(Budget, AllowsABurstAndThenOneInEachInterval) {
     Budget budget(3, seconds(10));
     int taken = 0;

@@ -26,7 +26,7 @@ TEST(Health, ALostNodeIsAbsentUntilItIsBack) {
     const char* const lost = R"(,"peers_not_joining":[],"lost":[{"node":2,"ms_ago":30000},{"node":7,"ms_ago":0}])";
     EXPECT_TRUE(diagnose(pages(lost, "left")).line().ends_with("[node-absent]"));
     EXPECT_EQ(diagnose(pages(lost)).line(),
-              "WARNING: node 2 beta is back, but was lost unannounced 30 s ago; motetctl why --all [node-lost]");
+              "WARNING: node 2 beta is back, but was lost unannounced 30 s ago; motetctl why [node-lost]");
 }
 
 TEST(Health, AClosedLinkIsNamedOnceWithItsCause) {

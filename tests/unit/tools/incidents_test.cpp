@@ -67,6 +67,57 @@ TEST_F(Incidents, ARecordThatBreaksOffExcludesNothingWhateverItEndsWith) {
     }
 }
 
+TEST_F(Incidents, ARoomThatIsFencedInItsOwnRingWasLostByTheCut) {
+    all = {};
+    for (std::int64_t node = 1; node <= 4; ++node) all.push_back({.node = node, .place = "", .events = {}});
+    ring({1, 2, 3, 4}, 100);
+    for (const auto& [room, other] : {std::pair(Nodes{1, 2}, "[3,4]"), {Nodes{3, 4}, "[1,2]"}}) {
+        saw(room, 995, std::string(R"("silent":)") + other);
+        add(room, 1000, "view", std::string(R"("left":)") + other);
+        ring(room, 1000);
+    }
+    add({3, 4}, 1001, "quorum", R"("quorate":false,"reason_name":"leases-ended")", "quorum");
+    add({3, 4}, 1300, "start", "", "motet");
+    ring({1, 2, 3, 4}, 1301);
+    EXPECT_EQ(only().nodes, (Nodes{3, 4}));
+    EXPECT_EQ(only().causes, (Causes{switch_down, firewall}));
+}
+
+TEST_F(Incidents, LossesHideNeitherADeadLinkNorLongPackets) {
+    saw({3}, 995, R"("unanswering":[1,2],"faded":[1])");
+    add({3}, 1000, "view", R"("left":[1,2])");
+    others_miss_the_third();
+    EXPECT_EQ(only().causes, (Causes{one_way_link, link_lossy}));
+    all[2].events[1].update({{"lossy", {1, 2}}, {"message_missed", true}});
+    EXPECT_EQ(only().causes, (Causes{link_lossy, long_packets_lost}));
+}
+
+TEST_F(Incidents, AHangIsNamedOnlyByThoseWhoSawIt) {
+    add({3}, 999, "quorum", R"("quorate":false,"reason_name":"leases-ended")", "quorum");
+    others_miss_the_third();
+    all[2].down = true;
+    EXPECT_EQ(only().causes, any_cause());
+    all[2].events.back()["membership_hangs"] = true;
+    EXPECT_EQ(only().causes, Causes{engine_hung});
+}
+
+TEST_F(Incidents, AFencingBeforeTheLossIsItsCause) {
+    others_miss_the_third();
+    third_boots();
+    const auto fenced = [&](int second, bool done) {
+        all[0].fencings.push_back({{"time_ms", second * 1000}, {"target", "gamma"}, {"done", done}});
+        return only().causes;
+    };
+    EXPECT_EQ(fenced(200, true), any_cause());
+    EXPECT_EQ(fenced(1002, true), any_cause());
+    all[1].warnings = {{{"time_ms", 1'000'000}, {"target", "gamma"}, {"text", "no longer part of the cluster"}}};
+    EXPECT_EQ(only().causes, any_cause());
+    all[1].warnings = {{{"time_ms", 990'000}, {"target", "gamma"}, {"text", "db failed there"}}};
+    EXPECT_EQ(only().causes, Causes{fenced_as_member});
+    EXPECT_EQ(fenced(991, false), any_cause());
+    EXPECT_EQ(fenced(993, true), Causes{fenced_as_member});
+}
+
 TEST_F(Incidents, EventsThatWereFetchedBeforeTheLossHaveNotBrokenOff) {
     others_miss_the_third();
     EXPECT_EQ(only().unheard, Nodes{3});

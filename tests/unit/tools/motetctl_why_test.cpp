@@ -27,6 +27,11 @@ History here() {
                        event(500'015, "quorum", "quorum", "quorate: 2 of 3 votes present, 2 needed")}};
 }
 
+std::string in_full(const std::vector<History>& all, const Names& names = {}, Present present = {}) {
+    present.verbose = true;
+    return explain(all, names, present);
+}
+
 // Wherever its lines are broken.
 bool has(const std::string& where, const char* what) {
     const auto words = [](const std::string& text) { return std::regex_replace(text, std::regex("\\s+"), " "); };
@@ -34,7 +39,7 @@ bool has(const std::string& where, const char* what) {
 }
 
 TEST(MotetctlWhy, NamesWhoLeftAndWhatWasLastHeard) {
-    const std::string text = explain({here()});
+    const std::string text = in_full({here()});
     EXPECT_TRUE(has(text, "Ring 1.d has the members 1 2.")) << text;
     EXPECT_TRUE(has(text, "3 (last heard 1043 ms before)")) << text;
     EXPECT_TRUE(has(text, "The events of node 3 would tell more")) << text;
@@ -48,29 +53,65 @@ TEST(MotetctlWhy, BeginsWithTheNewestIncidentAndTheQuickestCheck) {
     history.has_pacemaker = true;
     history.events.push_back(event(600'000, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
     history.events.push_back(event(900'000, "membership", "view", "1 left: 2 (last heard 1043 ms before)"));
-    const std::string text = explain({history, {.node = 2, .place = "b", .events = {}, .silent = true}});
+    const std::string text = in_full({history, {.node = 2, .place = "b", .events = {}, .silent = true}});
     EXPECT_TRUE(has(text.substr(0, text.find('\n')), "node 2 was away")) << text;
     EXPECT_TRUE(has(text, "Cause not known yet") && !has(text, "carrier-lost")) << text;
     EXPECT_LT(text.find("`journalctl -u pacemaker -g 'will be fenced'`"), text.find("cannot be fetched")) << text;
-    EXPECT_FALSE(has(explain({here()}), "acemaker"));
+    EXPECT_FALSE(has(in_full({here()}), "acemaker"));
 }
 
 TEST(MotetctlWhy, AdvisesAllOnlyForANodeThatItWouldAsk) {
-    const std::string text = explain({here()}, {{1, "alpha"}, {2, "beta"}});
+    const std::string text = in_full({here()}, {{1, "alpha"}, {2, "beta"}});
     EXPECT_TRUE(has(text, "no longer in the nodelist")) << text;
     EXPECT_FALSE(has(text, "--all")) << text;
-    EXPECT_TRUE(has(explain({here()}, {{1, "alpha"}, {2, "beta"}, {3, ""}}), "why --all` fetches"));
+    EXPECT_TRUE(has(in_full({here()}, {{1, "alpha"}, {2, "beta"}, {3, ""}}), "why --all` use ssh"));
+}
+
+TEST(MotetctlWhy, RestartsAndTheClosingLinesComeOnRequest) {
+    History history = here();
+    history.events[2]["announced"] = true;
+    EXPECT_TRUE(has(explain({history}), "orderly-stop")) << "it is still away";
+    history.events.push_back(event(600'000, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
+    const std::string text = explain({history});
+    EXPECT_TRUE(has(text, "no member went missing, but for 1 orderly restart")) << text;
+    EXPECT_FALSE(has(text, "orderly-stop") || has(text, "The ring") || has(text, "quorate") || has(text, "Clients"))
+        << text;
+    EXPECT_TRUE(has(in_full({history}), "orderly-stop"));
+    EXPECT_TRUE(has(explain({history}, {}, {.quorum = {{"quorate", false}, {"why", "too few"}}}), "Now: too few"));
+}
+
+TEST(MotetctlWhy, AdvisesASecondLinkOnlyToThoseWithOne) {
+    const auto with_links = [](const Json& links) {
+        std::vector<History> all;
+        for (const int node : {1, 2, 3}) {
+            const Json others = node == 3 ? Json{1, 2} : Json{3};
+            all.push_back({.node = node, .place = "", .events = {}});
+            all.back().events = {
+                {{"time_ms", 1000}, {"kind", "view"}, {"ring", "1"}, {"members", {1, 2, 3}}, {"timeout_ms", 8000}},
+                {{"time_ms", 90'000},
+                 {"saw", "network"},
+                 {"silent", others},
+                 {"links", links},
+                 {"no_carrier", node == 3 ? links : Json::array()}},
+                {{"time_ms", 95'000}, {"kind", "view"}, {"left", others}}};
+        }
+        return explain(all);
+    };
+    EXPECT_TRUE(has(with_links(Json::array({0})), "A second link"));
+    const std::string text = with_links({0, 1});
+    EXPECT_TRUE(has(text, "carrier-lost") && has(text, "The 2 links have failed together") && !has(text, "second link"))
+        << text;
 }
 
 TEST(MotetctlWhy, TellsADecisionBeforeTheRingFromOneAfterIt) {
     History history = here();
     history.events.push_back(event(501'000, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
-    const std::string text = explain({history});
+    const std::string text = in_full({history});
     EXPECT_TRUE(has(text, "The decision came shortly before the change of the ring above.")) << text;
 }
 
 TEST(MotetctlWhy, GoesByFieldsWhateverTheTextsSay) {
-    const std::string text = explain({{.node = 1, .place = "", .events = events_of(R"({"events":[
+    const std::string text = in_full({{.node = 1, .place = "", .events = events_of(R"({"events":[
         {"time_ms":5,"kind":"view","text":"reworded","ring":"1.9","members":[1,2,3,4],"joined":[]},
         {"time_ms":10,"kind":"view","text":"ring 9.9: 1 members: 9; joined: 9","left":[3,4],"silent_ms":[70,-1],"announced":false},
         {"time_ms":20,"kind":"view","text":"reworded","ring":"1.d","members":[1,2],"joined":[2]},
@@ -83,7 +124,7 @@ TEST(MotetctlWhy, GoesByFieldsWhateverTheTextsSay) {
 TEST(MotetctlWhy, FindsTheCauseOnTheNodeThatLeft) {
     const auto with = [](std::vector<Json> events) {
         events.insert(events.begin(), {event(100'000, "membership", "exit", "long ago"), here().events[1]});
-        return explain({here(), {.node = 3, .place = "c", .events = events}});
+        return in_full({here(), {.node = 3, .place = "c", .events = events}});
     };
     std::string text = with({event(499'000, "membership", "exit", "killed by signal 9")});
     EXPECT_TRUE(has(text, "Cause     engine-killed") && has(text, "membership: killed by signal 9")) << text;
@@ -96,51 +137,51 @@ TEST(MotetctlWhy, FindsTheCauseOnTheNodeThatLeft) {
 }
 
 TEST(MotetctlWhy, NamesNodesAndThoseThatDoNotAnswer) {
-    const std::string text = explain({here(), {.node = 3, .place = "c", .events = {}, .silent = true}}, {{3, "gamma"}});
+    const std::string text = in_full({here(), {.node = 3, .place = "c", .events = {}, .silent = true}}, {{3, "gamma"}});
     EXPECT_TRUE(has(text, "node 3 (gamma) was away")) << text;
     EXPECT_TRUE(has(text, "cannot be fetched now")) << text;
     History w = here();
     w.events[2] =
         event(500'000, "membership", "view", "1 left: 3 (last heard 3 ms before); a leave was announced 2 ms before");
-    EXPECT_TRUE(has(explain({w}), "Cause     orderly-stop")) << explain({w});
+    EXPECT_TRUE(has(in_full({w}), "Cause     orderly-stop")) << in_full({w});
     w = here();
     w.events.insert(w.events.begin() + 2,
                     event(499'998, "membership", "view", "membership of node 3 has ended: its machine refuses its port"));
-    EXPECT_TRUE(has(explain({w}), "its machine refuses its port")) << explain({w});
+    EXPECT_TRUE(has(in_full({w}), "its machine refuses its port")) << in_full({w});
     w.events[2] = event(499'998, "membership", "view", "node 3 has stepped aside");
-    EXPECT_TRUE(has(explain({w}), "Node 3 stepped aside")) << explain({w});
+    EXPECT_TRUE(has(in_full({w}), "Node 3 stepped aside")) << in_full({w});
 }
 
 TEST(MotetctlWhy, NobodyWaitsForARemovedNode) {
-    const std::string removed = explain({here()}, {{1, "a"}, {2, "b"}});
+    const std::string removed = in_full({here()}, {{1, "a"}, {2, "b"}});
     EXPECT_TRUE(has(removed, "node 3 left, and is no longer in the nodelist.\n")) << removed;
     EXPECT_FALSE(has(removed, "no end recorded")) << removed;
-    EXPECT_TRUE(has(explain({here()}, {{1, "a"}, {2, "b"}, {3, ""}}), "node 3 was away, with no end recorded"));
-    EXPECT_TRUE(has(explain({here()}), "node 3 was away, with no end recorded"));
+    EXPECT_TRUE(has(in_full({here()}, {{1, "a"}, {2, "b"}, {3, ""}}), "node 3 was away, with no end recorded"));
+    EXPECT_TRUE(has(in_full({here()}), "node 3 was away, with no end recorded"));
 }
 
 TEST(MotetctlWhy, NamesWhoIsNewInTheRing) {
     History w = here();
     w.events.push_back(event(600'000, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
-    const std::string text = explain({w});
+    const std::string text = in_full({w});
     EXPECT_TRUE(has(text, "New in it: node 3.")) << text;
 }
 
 TEST(MotetctlWhy, TellsWhoWasAwayAfterAllAreBack) {
     History w = here();
     w.events.push_back(event(800'010, "membership", "view", "ring 1.11: 3 members: 1 2 3; joined: 3"));
-    const std::string text = explain({w}, {{3, "gamma"}});
+    const std::string text = in_full({w}, {{3, "gamma"}});
     EXPECT_TRUE(has(text, "node 3 (gamma) was away for 5 min.\n")) << text;
-    EXPECT_TRUE(has(explain({w}, {}, {.time_ms = 8'000'000, .hours = 1}), "In the last 1 hour: no member went missing."));
+    EXPECT_TRUE(has(in_full({w}, {}, {.time_ms = 8'000'000, .hours = 1}), "In the last 1 hour: no member went missing."));
 }
 
 TEST(MotetctlWhy, QuorumDatesFromItsChangeAndEndsWithTheRun) {
     History w = here();
     w.events.push_back(event(600'000, "quorum", "quorum", "quorate: repeated by a new worker"));
-    EXPECT_FALSE(has(explain({w}), "repeated"));
-    EXPECT_FALSE(has(explain({w}, {}, {.down = true}), "has been quorate"));
+    EXPECT_FALSE(has(in_full({w}), "repeated"));
+    EXPECT_FALSE(has(in_full({w}, {}, {.down = true}), "has been quorate"));
     w.events.push_back(event(700'000, "motet", "start", "motet 0.1.0 starts as node 1, configuration f"));
-    EXPECT_TRUE(has(explain({w}), "has NOT been quorate") && has(explain({w}), "No stop was recorded")) << explain({w});
+    EXPECT_TRUE(has(in_full({w}), "has NOT been quorate") && has(in_full({w}), "No stop was recorded")) << in_full({w});
 }
 
 TEST(MotetctlWhy, AWarningOfAStartIsNoSignOfACrash) {
@@ -151,22 +192,22 @@ TEST(MotetctlWhy, AWarningOfAStartIsNoSignOfACrash) {
         w.events.push_back(event(time_ms, "motet", "start", "motet 0.4.0 starts as node 1, configuration f"));
     };
     start(100'000);
-    EXPECT_FALSE(has(explain({w}), "was down")) << explain({w});
+    EXPECT_FALSE(has(in_full({w}), "was down")) << in_full({w});
     w.events.push_back(event(200'000, "motet", "stop", "stopped, exit code 0"));
     start(230'000);
-    EXPECT_TRUE(has(explain({w}), "Motet was down here for 30 s")) << explain({w});
+    EXPECT_TRUE(has(in_full({w}), "Motet was down here for 30 s")) << in_full({w});
 }
 
 TEST(MotetctlWhy, TellsOfADisconnectedClient) {
     History w = here();
     w.events.push_back(
         event(700'000, "cpg", "client", "connection 4 of process 77 is cut off: it does not read its events"));
-    EXPECT_TRUE(has(explain({w}), "connection 4 of process 77 is cut off"));
+    EXPECT_TRUE(has(in_full({w}), "connection 4 of process 77 is cut off"));
 }
 
 TEST(MotetctlWhy, NothingRecordedIsSaidSo) {
-    EXPECT_TRUE(has(explain({History{}}), "no change has been recorded here"));
-    EXPECT_EQ(explain({}), "");
+    EXPECT_TRUE(has(in_full({History{}}), "no change has been recorded here"));
+    EXPECT_EQ(in_full({}), "");
 }
 
 TEST(MotetctlWhy, ReadsBothFormsOfEvents) {

@@ -36,6 +36,8 @@ void find_end(Account& account) {
     }
     const bool breaks_off = stay.end == record.size() ? record.history->down : is(record[stay.end], "motet", "start");
     if (account.end == End::none && breaks_off) account.end = End::broken_off;
+    // The node may be switched off before the supervisor ends the hang, but the quorum worker has seen it by then.
+    if (account.end == End::broken_off && flag_of(account.event(), "membership_hangs", false)) account.end = End::hung;
     account.left = nodes_in(account.event(), "left");
     account.announced = flag_of(account.event(), "announced", false);
 }
@@ -65,7 +67,7 @@ void look_back(Account& account) {
         if (text_of(event, "kind") == "quorum") {
             const bool lapsed = text_of(event, "reason_name") == "leases-ended" && account.network == nullptr;
             lapsed_ms = lapsed && account.paused_ms == 0 ? ms_of(event) : -1;
-            account.outrun_ms = lapsed_ms >= 0 && account.end == End::broken_off ? INT64_MAX : -1;
+            account.outrun_ms = -1;
         }
         if (lapsed_ms >= 0 && !saw.empty()) {
             account.outrun_ms = saw == "pause" ? ms_of(event) - lapsed_ms : -1;

@@ -46,11 +46,11 @@ inline constexpr std::array<CauseText, 17> kCauses{{
     {"disk-failed", "the state directory could not be written",
      "Make room on the disk of the state directory, or mend it."},
     {"carrier-lost", "an interface lost its carrier, or was switched off",
-     "Check that cable, the adapter and its port of the switch. A second link would have kept the node."},
+     "Check that cable, the adapter and its port of the switch."},
     {"address-lost", "the node lost its address or its route",
      "Look for an expired DHCP lease or a restart of the network in that node's journal. Give it a static address."},
     {"switch-down", "a switch or another part of the network between the nodes failed",
-     "Read the log and the uptime of the switches. A second link over another switch would have kept the ring."},
+     "Read the log and the uptime of the switches."},
     {"firewall", "a firewall stopped the packets",
      "Look for a change of firewall rules on and between the nodes, and allow UDP on the ports of the links."},
     {"one-way-link", "packets passed in one direction only, as through a firewall",
@@ -65,7 +65,7 @@ inline constexpr std::array<CauseText, 17> kCauses{{
     {"file-differs", "the nodes have different configurations",
      "Compare the files. To spread the right one, run `motetctl apply` on a node that has it."},
     {"fenced-as-member", "Pacemaker fenced the node while it was in the ring",
-     "Pacemaker's log says when and why the fencing was ordered."},
+     "Mend what made Pacemaker decide on that, as the ring had no fault."},
     {"orderly-stop", "Motet was stopped in order", "If nobody meant to stop it, `motetctl events` there shows who asked."},
 }};
 static_assert(kCauses.size() == static_cast<std::size_t>(Cause::orderly_stop) + 1);

@@ -11,6 +11,7 @@ namespace {
 
 // When a whole machine wakes, its processes run within the first of these times of each other. A starved one needs longer.
 constexpr std::int64_t kWakeMs = 300, kStarvedWakeMs = 1500;
+constexpr const char* kOutrun = "recorded the end of its quorum while its membership process stood still";
 
 class Diagnosis {
 public:
@@ -77,14 +78,15 @@ private:
             "was not scheduled for {}, and {}", seconds_of(account.paused_ms),
             account.stay->with_evidence ? formatted("a silence of {} costs a node its place", seconds_of(ring_.timeout_ms))
                                         : "ran on afterwards");
-        if (account.end == End::hung) return finding(node, {engine_hung}, said);
+        if (account.end == End::broken_off) return std::nullopt;
+        if (account.end == End::hung)
+            return finding(node, {engine_hung}, account.event().contains("membership_hangs") ? kOutrun : said);
         // A node that stays with most of the others was not lost, unless they have all slept through T together.
         const bool overslept =
             account.paused_ms >= ring_.timeout_ms * 9 / 10 && !account.announced && account.troubled().empty();
         if (account.end == End::lost_peers && account.left.size() * 2 < ring_.members.size() && !overslept)
             return std::nullopt;
-        if (account.outrun_ms > kStarvedWakeMs && account.stay->with_evidence)
-            return finding(node, {engine_hung}, "recorded the end of its quorum while its membership process stood still");
+        if (account.outrun_ms > kStarvedWakeMs && account.stay->with_evidence) return finding(node, {engine_hung}, kOutrun);
         if (account.end == End::killed) {
             // Membership ends itself with this code when it has found a hang under a program that would fence the others.
             Causes causes{engine_killed};
@@ -144,7 +146,7 @@ private:
         if (const Json* aside = reason_of(node)) {
             const std::string name = text_of(*aside, "reason_name"), words = "stepped aside: " + text_of(*aside, "reason");
             if (name == "stalled" || name == "late-worker") return finding(node, {engine_hung}, words);
-            if (name == "booted") return finding(node, {machine_down, orderly_stop}, words);
+            if (name == "booted") return finding(node, {machine_down, fenced_as_member, orderly_stop}, words);
             if (name == "rolled-back") return finding(node, {machine_paused}, words);
             return name == "disk" ? std::optional(finding(node, {disk_failed}, words)) : std::nullopt;
         }

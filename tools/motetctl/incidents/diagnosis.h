@@ -12,6 +12,7 @@ struct Finding {
     Nodes unheard = {};                      // their events would tell more
     Nodes broken_off = {};                   // their records end without a word
     bool secondary = false;                  // nothing was wrong between these nodes; another loss may have parted them
+    std::size_t links = 0;                   // that were in use; 0: not known
 };
 
 struct BrokenRing {

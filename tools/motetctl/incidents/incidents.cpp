@@ -127,6 +127,8 @@ bool absorb(Incident& earlier, const Incident& later) {
     const bool soon = later.time_ms - earlier.last_ms <= 2 * earlier.timeout_ms;
     const bool same = later.causes == earlier.causes, orderly = earlier.causes == Causes{Cause::orderly_stop};
     const bool known = std::ranges::includes(earlier.nodes, later.nodes);
+    // Those who are out can have a ring of their own, which ends when they are fenced.
+    if (lasts && !orderly && !later.broken_off.empty() && std::ranges::includes(earlier.nodes, later.members)) return true;
     const bool relapse =
         known && !lasts && earlier.causes.size() == 1 && !orderly && later.time_ms - earlier.until_ms < kRelapseMs;
     if (later.secondary && soon && !orderly && !known && !same && later.until_ms >= 0) {
@@ -171,6 +173,28 @@ bool absorb_fencing(Incident& earlier, Incident& later, std::span<const Fencing>
     return true;
 }
 
+// A node is missed T after it has lost its power. So a fencing that was ordered or done well before was not for its loss.
+// `back_ms`: when it has last returned.
+void name_fencing_of_member(Incident& incident, std::int64_t back_ms, std::span<const Fencing> fencings,
+                            const Names& names) {
+    constexpr std::int64_t kRoundedMs = 1200;  // Pacemaker may give its times in whole seconds
+    if (incident.nodes.size() != 1 || !incident.seen || !incident.causes.contains(Cause::fenced_as_member)) return;
+    const std::int64_t before_ms = incident.time_ms - std::max(kRoundedMs, incident.timeout_ms / 4);
+    const std::int64_t from_ms = std::max(back_ms, incident.time_ms - 2 * incident.timeout_ms);
+    const auto reason = std::ranges::find(incident.quotes, Quote::Source::pacemaker, &Quote::source);
+    const bool ordered = reason != incident.quotes.end() && reason->time_ms < before_ms &&
+                         reason->time_ms > from_ms - kRelapseMs && std::ranges::none_of(fencings, [&](const Fencing& one) {
+                             return !one.done && incident.nodes.contains(one.node) && one.time_ms >= reason->time_ms &&
+                                    one.time_ms <= incident.time_ms + incident.timeout_ms;
+                         });
+    if (!was_fenced(incident.nodes, fencings, from_ms, ordered ? incident.time_ms + kRelapseMs : before_ms)) return;
+    incident.causes = {Cause::fenced_as_member};
+    incident.unheard = incident.broken_off = {};
+    incident.evidence.insert(incident.evidence.begin(),
+                             sentence(formatted("Pacemaker had {} {} before the others missed it",
+                                                ordered ? "decided to fence" : "fenced", called(incident.nodes, names))));
+}
+
 }  // namespace
 
 std::vector<Incident> incidents_in(std::span<const History> histories, const Names& names, std::int64_t since_ms) {
@@ -192,6 +216,11 @@ std::vector<Incident> incidents_in(std::span<const History> histories, const Nam
         }
     }
     add_quotes(all, records, names);
+    std::map<std::int64_t, std::int64_t> back;
+    for (Incident& one : all) {
+        name_fencing_of_member(one, back[*one.nodes.begin()], fencings, names);
+        for (const std::int64_t node : one.nodes) back[node] = std::max(back[node], one.until_ms);
+    }
     // A listed node that is still away is of interest however long ago it went.
     std::erase_if(all, [&](const Incident& one) {
         const bool listed = std::ranges::all_of(one.nodes, [&](std::int64_t node) { return names.contains(node); });

@@ -13,7 +13,7 @@ public:
     Network(const BrokenRing& ring, const Nodes& lost, const Nodes& running, const Names& names)
         : ring_(ring), running_(running), names_(names), found_{.nodes = lost} {
         for (const auto& [node, account] : ring.accounts)
-            if (running.contains(node) && account.stay->with_evidence &&
+            if (running.contains(node) && account.stay->with_evidence && account.end != Account::End::broken_off &&
                 (account.network != nullptr || !account.left.empty()))
                 observers_[node] = &account;
         for (const std::int64_t node : lost)
@@ -28,6 +28,9 @@ public:
             found_.causes.insert(machine_paused);
             say({node}, "was not scheduled for " + seconds_of(account.paused_ms));
         }
+        for (const auto& [node, account] : observers_)
+            if (account->network != nullptr)
+                found_.links = std::max(found_.links, nodes_in(*account->network, "links").size());
         quote();
         if (found_.causes.size() == 1) found_.unheard.clear();
         return found_;
@@ -150,6 +153,16 @@ private:
     void by_heartbeats() {
         Causes causes;
         for (const std::int64_t node : found_.nodes) causes.merge(fitting(node));
+        // Losses can cost a node its place just as its link dies, and they hide that long packets do not pass at all.
+        const auto has_faded = [&](const auto& each) {
+            const Nodes faded = each.second->network == nullptr ? Nodes() : nodes_in(*each.second->network, "faded");
+            return std::ranges::any_of(
+                faded, [&](std::int64_t node) { return found_.nodes.contains(node) != found_.nodes.contains(each.first); });
+        };
+        const auto missed = [](const Json& saw) { return flag_of(saw, "message_missed", false); };
+        if (causes.contains(link_lossy) && (stepped_aside_for("missing-message") || !those_who_saw(missed).empty()))
+            causes.insert(long_packets_lost);
+        if (!causes.empty() && std::ranges::any_of(observers_, has_faded)) causes.insert(link_lossy);
         if (causes.empty() && stepped_aside_for("missing-message")) {
             causes = {long_packets_lost};
         } else if (causes.empty() && !found_.unheard.empty()) {

@@ -29,10 +29,10 @@ public:
     // Each node's folder among these files of a report. Returns whether there was one.
     bool add_report(const std::map<std::string, std::string_view>& files);
     void add_names(const Json& membership);
-
-private:
     // A text that is no JSON gives a discarded value.
     Result<Json> parse(std::string_view text);
+
+private:
     Status read_events(std::string_view text, History& history);
     Json read_object(const std::string& place, std::string_view text);
 

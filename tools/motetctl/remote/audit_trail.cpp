@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "libs/base/format.h"
+#include "libs/config/audited_changes.h"
 #include "libs/config/host.h"
 #include "tools/motetctl/change/wanted.h"
 #include "tools/motetctl/remote/logins.h"
@@ -32,14 +33,29 @@ change::Words credentials_of(const std::string& command) {
     return {formatted("{}@{}", name, config::this_host().name), command};
 }
 
-void AuditTrail::enter(const std::string& key) {
+void AuditTrail::enter(const std::string& key, const std::string& changes) {
     const char* const variable = secure_getenv("SUDO_USER");
     const std::string sudo_user = as_audit_field(variable == nullptr ? "" : variable, kPersonMax);
-    const std::string request = formatted("audit {}\t{}\t{}\t{}", sudo_user, key, typed_by_, command_);
+    const std::string request =
+        formatted("audit {}\t{}\t{}\t{}{}{}", sudo_user, key, typed_by_, command_, changes.empty() ? "" : "\t", changes);
     if (ask(invocation_.runtime_dir, request, invocation_.limit_ms)) return;
     if (waiting_.size() < kWaitingEntriesMax) waiting_.push_back(request);
-    syslog(LOG_DAEMON | LOG_NOTICE, "user %u, for user %u, asks for motetctl \"%s\"%s%s; said to be typed by \"%s\"",
-           geteuid(), person(), command_.c_str(), key.empty() ? "" : "; new key ", key.c_str(), typed_by_.c_str());
+    syslog(LOG_DAEMON | LOG_NOTICE, "user %u, for user %u, asks for motetctl \"%s\"%s%s; said to be typed by \"%s\"%s%s",
+           geteuid(), person(), command_.c_str(), key.empty() ? "" : "; new key ", key.c_str(), typed_by_.c_str(),
+           changes.empty() ? "" : "; it changes ", joined(split(changes, '\t'), "; ").c_str());
+}
+
+void AuditTrail::follow_file(const change::Action& action, const change::Reply& reply) {
+    using namespace change;
+    if (!file_ && is<act::Look>(action)) file_ = committed_ = reply.seen.disk.settings.value_or(Settings());
+    if (!file_) return;
+    const Settings before = *file_;
+    if (const auto* const write = std::get_if<act::Write>(&action)) file_ = write->contents.settings;
+    if (const auto* const join = std::get_if<act::Join>(&action)) file_ = join->contents.settings;
+    if (const auto* const undo = std::get_if<act::Undo>(&action))
+        file_ = undo->contents ? undo->contents->settings : committed_;
+    if (is<act::Commit>(action)) committed_ = *file_;
+    for (const std::string& changes : config::audited_changes(before.snapshot(), file_->snapshot())) enter("", changes);
 }
 
 void AuditTrail::served(const change::Action& action, const change::Reply& reply) {
@@ -58,6 +74,7 @@ void AuditTrail::served(const change::Action& action, const change::Reply& reply
             return static_cast<bool>(ask(invocation_.runtime_dir, request, invocation_.limit_ms));
         });
     if (!reply.error.empty()) return;
+    follow_file(action, reply);
     // A look shows the key that was there at first, and one that was put back.
     if (is<act::Look>(action) && !key_) key_ = reply.seen.disk.key_fingerprint;
     std::string written;

@@ -1,4 +1,5 @@
-// What an agent enters into its node's audit log: the command that takes the lock, and each key that it puts on the disk.
+// What an agent enters into its node's audit log: the command that takes the lock, and each key and change of the
+// settings that it puts on the disk.
 #pragma once
 #include "tools/motetctl/change/agents.h"
 #include "tools/motetctl/invocation.h"
@@ -16,13 +17,16 @@ public:
     void served(const change::Action& action, const change::Reply& reply);
 
 private:
-    void enter(const std::string& key);
+    void enter(const std::string& key, const std::string& changes = "");
+    void follow_file(const change::Action& action, const change::Reply& reply);
 
     const Invocation& invocation_;
     bool locked_ = false;
     std::string typed_by_, command_;
     std::optional<std::string> key_;  // the fingerprint of that on the disk
-    change::Words waiting_;           // requests to the engine
+    std::optional<change::Settings> file_;
+    change::Settings committed_;  // what an undoing brings back
+    change::Words waiting_;       // requests to the engine
 };
 
 }  // namespace motet::ctl

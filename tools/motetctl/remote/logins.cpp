@@ -53,6 +53,21 @@ Program ssh_by(Login login, const std::string& host, const std::string& words) {
     return program;
 }
 
+Status try_ssh(const std::vector<std::string>& hosts) {
+    std::vector<Program> tries;
+    for (const Login login : {Login::plain, Login::as_sudo_user}) {
+        for (const std::string& host : hosts) {
+            if (!is_host(host) || (login == Login::as_sudo_user && sudo_user() == nullptr)) continue;
+            Program& ssh = tries.emplace_back(ssh_by(login, host, "--version"));
+            std::ranges::replace(ssh.words, kSshConnectLimit, "ConnectTimeout=1");
+        }
+    }
+    const std::vector<Outcome> outcomes = run_all(tries, std::chrono::seconds(10));
+    if (std::ranges::any_of(outcomes, [](const Outcome& one) { return one.status >= 0 && one.status != kSshFailed; }))
+        return Done{};
+    return Error{outcomes.empty() ? "no member has a name for ssh" : outcomes.front().complaint()};
+}
+
 Program command_by(Login login, const std::string& host, const std::vector<std::string>& words) {
     Program ssh = ssh_by(login, host, "");
     std::string line;

@@ -20,6 +20,8 @@ uid_t person();
 std::vector<Login> further_logins();
 bool is_denial(const std::string& error);
 Program ssh_by(Login login, const std::string& host, const std::string& words);
+// Tries all of these at once, without a question, and waits a second for each connection. It fails unless one lets us in.
+Status try_ssh(const std::vector<std::string>& hosts);
 // Of another program than motetctl.
 Program command_by(Login login, const std::string& host, const std::vector<std::string>& words);
 

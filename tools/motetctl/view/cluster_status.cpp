@@ -4,12 +4,15 @@
 #include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "libs/health/health.h"
+#include "libs/status/summary.h"
 #include "tools/motetctl/change/commands.h"
 #include "tools/motetctl/change/survey.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/incidents/reading.h"
 #include "tools/motetctl/remote/sessions.h"
+#include "tools/motetctl/request.h"
 #include "tools/motetctl/view/layout.h"
+#include "tools/motetctl/view/members.h"
 
 namespace motet::ctl {
 namespace {
@@ -18,27 +21,108 @@ using change::Machine;
 using change::Seen;
 using change::Words;
 
-std::string health_of(const Machine& one, const std::vector<change::Flaw>& flaws) {
+// Many sites allow no ssh between their nodes. If it fails at two members, it is not tried at every node.
+class Looking final : public change::Agents {
+public:
+    Looking(const Invocation& invocation, const Json& membership, const Told& told) : sessions_(invocation, false) {
+        constexpr int kTriedMax = 2;
+        Words hosts;
+        int tried = 0;
+        for (const Json& member : list_of(membership, "members")) {
+            const auto found = told.find(static_cast<NodeId>(number_of(member, "id")));
+            if (found == told.end() || !found->second || ++tried > kTriedMax) continue;
+            hosts.insert(hosts.end(), {text_of(member, "name"), text_of(member, "address")});
+        }
+        if (!hosts.empty()) ssh_ = try_ssh(hosts);
+    }
+
+    std::vector<change::Reply> ask(const std::vector<Call>& calls, const std::string& waiting) override {
+        if (ssh_) return sessions_.ask(calls, waiting);
+        std::vector<change::Reply> replies;
+        for (const Call& call : calls)
+            replies.push_back(call.host.empty() ? sessions_.ask({call}, waiting).at(0)
+                                                : change::Reply{change::Reply::Failure::ssh, "ssh is not tried"});
+        return replies;
+    }
+    void pause(std::chrono::milliseconds time, const std::string& waiting) override { sessions_.pause(time, waiting); }
+    std::chrono::milliseconds now() override { return sessions_.now(); }
+    const Status& ssh() const { return ssh_; }
+
+private:
+    Sessions sessions_;
+    Status ssh_ = Done{};
+};
+
+std::string health_of(std::int64_t worst, const std::vector<change::Flaw>& flaws) {
     constexpr std::array kNames{"good", "warning", "critical"};
+    for (const change::Flaw& flaw : flaws)
+        if (worst >= 0) worst = std::max<std::int64_t>(worst, std::to_underlying(flaw.name.row().gravity));
+    return worst >= 0 && worst < std::ssize(kNames) ? kNames.at(static_cast<std::size_t>(worst)) : "unknown";
+}
+
+std::string health_of(const Machine& one, const std::vector<change::Flaw>& flaws) {
     if (!one.seen.reached()) return "not reached";
     if (one.stranger()) return "other cluster";
     if (!one.seen.running) return "stopped";
-    int worst = one.seen.health;
-    for (const change::Flaw& flaw : flaws)
-        worst = std::max(worst, static_cast<int>(one.seen.unused() ? health::Health::critical : flaw.name.row().gravity));
-    const auto health = static_cast<std::size_t>(worst);
-    return health < kNames.size() ? kNames.at(health) : "unknown";
+    return one.seen.unused() && !flaws.empty() ? "critical" : health_of(one.seen.health, flaws);
 }
 
-Json row_of(const change::Node& node, const change::Survey& survey) {
+Json name_of(const change::Node& node) {
+    return {{"id", node.id}, {"name", node.name.empty() ? node.first_address() : node.name}};
+}
+
+Words restart_needed_for(const Words& keys, const Troubles& troubles) {
+    const bool needed =
+        std::ranges::any_of(troubles, [](const Trouble& one) { return one.name.str() == "restart-needed"; });
+    return keys.empty() && needed ? Words{"an updated program or library"} : keys;
+}
+
+// Of a member that ssh does not reach. What Pacemaker shares between its nodes is known here too.
+Json row_by_ring(const change::Node& node, const Result<std::string>& told, const change::Survey& survey) {
+    Json row = name_of(node);
+    const Result<Json> parsed = told ? Reader().parse(*told) : told.error();
+    if (!parsed || !parsed->is_object()) {
+        row["health"] = "not asked";
+        const std::string why = told ? "its answer cannot be understood" : told.error().text;
+        row.update(health::trouble_fields({{"not-reached", "it is in the ring, and was not asked: " + why}}));
+        return row;
+    }
+    const auto summary = health::read<status::Summary>(*parsed);
+    const Seen& here = survey.here();
+    Seen known = here;
+    known.id = node.id;
+    std::vector<change::Flaw> flaws = flaws_of(known, survey.sights(change::kHere));
+    std::erase_if(flaws, [](const change::Flaw& flaw) { return flaw.kind != change::Flaw::Kind::fencing; });
+    Troubles troubles = summary.troubles.all;
+    for (const change::Flaw& flaw : flaws) troubles.push_back({flaw.name, flaw.text});
+    row.update(health::trouble_fields(troubles));
+    row.update({{"health", health_of(summary.health, flaws)},
+                {"by_ring", true},
+                {"release", summary.release},
+                {"config_version", summary.config_version},
+                {"file_changed", summary.file_changed},
+                {"key_fingerprint", summary.key_fingerprint},
+                {"key_changed", summary.key_changed},
+                {"quorate", summary.quorate},
+                {"pacemaker", here.controllers.contains(node.id)},
+                {"standby", here.managed && here.managed->standby.contains(node.id)},
+                {"restart_needed_for", restart_needed_for(summary.restart_needed_for, troubles)}});
+    return row;
+}
+
+Json row_of(const change::Node& node, const change::Survey& survey, const Told& told, const Status& ssh) {
     const Machine& one = survey[survey.machine_of(node)];
     const Seen& seen = one.seen;
+    if (!seen.reached() && told.contains(node.id)) return row_by_ring(node, told.at(node.id), survey);
     const auto flaws =
         seen.reached() && !one.stranger() ? flaws_of(seen, survey.sights(one.index)) : std::vector<change::Flaw>();
-    Json row{
-        {"id", node.id}, {"name", node.name.empty() ? node.first_address() : node.name}, {"health", health_of(one, flaws)}};
+    Json row = name_of(node);
+    row["health"] = health_of(one, flaws);
     Troubles troubles = health::troubles_in({{"troubles", seen.troubles}, {"trouble_names", seen.trouble_names}});
-    if (!seen.reached()) troubles = {{"not-reached", seen.problem}};
+    if (!seen.reached())
+        troubles = {{"not-reached", ssh || one.index == change::kHere
+                                        ? seen.problem
+                                        : "it is outside this node's ring, and was not asked"}};
     if (!seen.running && !seen.unfinished.empty())
         troubles.push_back({"change-unfinished", seen.unfinished.substr(0, seen.unfinished.find('\n'))});
     for (const change::Flaw& flaw : flaws) troubles.push_back({flaw.name, flaw.text});
@@ -53,8 +137,7 @@ Json row_of(const change::Node& node, const change::Survey& survey) {
     row["quorate"] = seen.quorate;
     row["pacemaker"] = seen.pacemaker.active;
     row["standby"] = seen.managed && seen.managed->standby.contains(node.id);
-    const bool updated = seen.waiting.empty() && std::ranges::count(seen.trouble_names, "restart-needed") != 0;
-    row["restart_needed_for"] = updated ? Words{"an updated program or library"} : seen.waiting;
+    row["restart_needed_for"] = restart_needed_for(seen.waiting, troubles);
     Words boot;
     if (seen.engine.enabled || seen.pacemaker.enabled) boot.emplace_back("motet");  // the second requires the first
     if (seen.qdevice.enabled && has_arbiter(survey.settings())) boot.emplace_back("qdevice");
@@ -73,7 +156,7 @@ Words cells_of(const Json& row) {
     if (!row.contains("release"))
         return {text_of(row, "name"), text_of(row, "id"), "-", "-", "-", "-", text_of(row, "health"), "-"};
     const auto changed = [&](const char* flag) { return flag_of(row, flag, false) ? ", changed" : ""; };
-    const Words boot = row.value("at_boot", Words{"-"});
+    const Words boot = row.value("at_boot", Words{row.contains("by_ring") ? "not asked" : "-"});
     constexpr std::size_t kKeyShown = 8;
     const std::string key = text_of(row, "key_fingerprint").substr(0, kKeyShown);
     const char* const running = flag_of(row, "standby", false) ? "standby" : "runs";
@@ -88,7 +171,7 @@ Words cells_of(const Json& row) {
 }
 
 // By the word of a quorate node, if there is one. Empty where no Pacemaker answers.
-Json of_pacemaker(const change::Survey& survey, Sessions& sessions) {
+Json of_pacemaker(const change::Survey& survey, change::Agents& sessions) {
     const Machine* best = nullptr;
     for (const Machine& one : survey.machines)
         if (one.usable() && one.seen.managed && one.seen.managed->activity > change::Managed::Activity::electing &&
@@ -160,10 +243,30 @@ std::string pacemaker_lines(const Json& all, const change::Survey& survey) {
     return out;
 }
 
+// What only ssh would have told.
+std::string unasked_line(const Json& rows, const change::Survey& survey, const Status& ssh) {
+    Words names;
+    std::string why = ssh ? "" : ssh.error().text;
+    for (const Json& row : rows) {
+        if (row.contains("release") ? !row.contains("by_ring") : ssh && text_of(row, "health") != "not asked") continue;
+        names.push_back(text_of(row, "name"));
+        const auto node = survey.settings().node(static_cast<NodeId>(number_of(row, "id")));
+        if (why.empty() && node) why = survey[survey.machine_of(*node)].seen.problem;
+    }
+    constexpr std::size_t kNamedMax = 4;
+    if (names.empty()) return "";
+    return hanging(
+        padded("Not asked", 13),
+        formatted("the units and Pacemaker's local state on {}, which need ssh ({})",
+                  names.size() > kNamedMax ? counted(std::ssize(names), "node") : joined(names), printable(why)));
+}
+
 }  // namespace
 
 int run_cluster_status(const Invocation& invocation) {
-    Sessions sessions(invocation, false);
+    const Result<Answer> members = ask(invocation.runtime_dir, "members", invocation.limit_ms);
+    const Told told = members ? summaries_of_members(invocation) : Told();
+    Looking sessions(invocation, members ? section(*members, "membership") : Json(), told);
     Result<change::Survey> survey = change::Survey::take(sessions, {});
     if (!survey || survey->settings().nodes().empty()) {
         const std::string why = survey ? survey->here().problem + survey->here().disk.fault : survey.error().text;
@@ -176,15 +279,16 @@ int run_cluster_status(const Invocation& invocation) {
     std::vector<Words> table{{"NODE", "ID", "RELEASE", "FILE", "KEY", "PACEMAKER", "HEALTH", "BOOT"}};
     std::string below;
     for (const change::Node& node : survey->settings().nodes()) {
-        rows.push_back(row_of(node, *survey));
+        rows.push_back(row_of(node, *survey, told, sessions.ssh()));
         table.push_back(cells_of(rows.back()));
         for (const Trouble& trouble : health::troubles_in(rows.back()))
             below += hanging(table.back()[0] + ": ", trouble.line());
     }
     Json all{{"schema", kSchema}, {"nodes", rows}};
     all.update(of_pacemaker(*survey, sessions));
-    const std::string out =
-        invocation.json ? dumped(all) + "\n" : table_of(table, 1) + pacemaker_lines(all, *survey) + below;
+    const std::string out = invocation.json ? dumped(all) + "\n"
+                                            : table_of(table, 1) + pacemaker_lines(all, *survey) +
+                                                  unasked_line(rows, *survey, sessions.ssh()) + below;
     return std::fputs(out.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? 1 : 0;
 }
 

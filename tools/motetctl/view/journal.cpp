@@ -1,5 +1,8 @@
 #include "tools/motetctl/view/journal.h"
 
+#include <syslog.h>
+
+#include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "tools/motetctl/fields.h"
 #include "tools/motetctl/programs.h"
@@ -13,8 +16,8 @@ constexpr std::size_t kQuotedBytesMax = 300;
 constexpr std::string_view kFenced = " will be fenced", kLevel = "warning: ";
 
 Program journal_query(std::vector<std::string> words) {
-    words.insert(words.begin(), {"journalctl", "--quiet", "--no-pager", "--priority=warning", "--output=json",
-                                 "--output-fields=MESSAGE,PRIORITY"});
+    words.insert(words.begin(),
+                 {"journalctl", "--quiet", "--no-pager", "--output=json", "--output-fields=MESSAGE,PRIORITY"});
     return {std::move(words)};
 }
 
@@ -46,9 +49,13 @@ void add_entry(Json& warnings, const Json& entry, bool of_kernel) {
 std::string journal_warnings(const Invocation& invocation) {
     // The journal is about the node in the usual directory.
     if (invocation.runtime_dir != MOTET_RUNDIR) return "";
-    std::vector<Program> queries{journal_query({"--identifier=pacemaker-schedulerd", "--lines=2000"})};
+    std::vector<Program> queries{
+        journal_query({"--identifier=pacemaker-schedulerd", "--priority=warning", "--lines=2000"})};
+    // Each priority has its own share of lines, or a long trace would push its cause out.
     for (const char* boot : {"--boot=-2", "--boot=-1", "--boot=0"})
-        queries.push_back(journal_query({"--dmesg", boot, "--lines=300"}));
+        for (int priority = LOG_EMERG; priority <= LOG_WARNING; ++priority)
+            queries.push_back(
+                journal_query({"--dmesg", boot, formatted("--priority={}..{}", priority, priority), "--lines=300"}));
     const std::vector<Outcome> answers = run_all(queries, kJournalLimit);
     if (answers.front().status != 0) return "";
     Json warnings = Json::array();

@@ -75,8 +75,9 @@ std::map<std::string, std::string> collect_report(const Invocation& invocation, 
         words.insert(words.begin(), {"/proc/self/exe", "--runtime-dir", invocation.runtime_dir});
         programs.emplace_back(name, Program{std::move(words)});
     };
-    for (const char* command : {"status", "quorum", "links", "groups", "timing", "why", "events", "metrics"})
+    for (const char* command : {"status", "quorum", "links", "groups", "timing", "events", "metrics"})
         own(command, {command});
+    own("why", {"why", "--local", "--verbose"});
     own("version", {"--version"});
     own("status.json", {"--json", "status"});
     own("events.json", {"--json", "events"});

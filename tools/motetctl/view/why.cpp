@@ -104,8 +104,8 @@ std::string explain_quorum(const std::vector<History>& all, const Present& prese
                   is_start(*decision) ? ", when Motet started here"
                   : reason.empty()    ? ""
                                       : (quorate ? ", then with " : ": ") + reason);
-    if (const Json* ring = last_ring(all.front().events);
-        ring != nullptr && !is_start(*decision) && std::abs(ms_of(*ring) - ms_of(*decision)) < kSameChangeMs)
+    if (const Json* ring = last_ring(all.front().events); present.verbose && ring != nullptr && !is_start(*decision) &&
+                                                          std::abs(ms_of(*ring) - ms_of(*decision)) < kSameChangeMs)
         out += ms_of(*ring) <= ms_of(*decision) ? "  The decision followed the change of the ring above.\n"
                                                 : "  The decision came shortly before the change of the ring above.\n";
     return out + now + "  What would change the decision: motetctl quorum.\n";
@@ -146,16 +146,35 @@ std::string explain_own_gaps(const History& here, std::int64_t since) {
     return out;
 }
 
+bool is_restart(const Incident& one) {
+    return one.causes == incidents::Causes{incidents::Cause::orderly_stop} && one.until_ms >= 0;
+}
+
+std::string explain_unasked(const Names& names, const Present& present, bool has_incidents) {
+    std::map<std::string, incidents::Nodes> by_reason;
+    for (const auto& [node, reason] : present.unasked) by_reason[reason].insert(node);
+    std::string out;
+    const auto add = [&](const std::string& line) { out += hanging(padded(out.empty() ? "Not asked" : "", 10), line); };
+    for (const auto& [reason, nodes] : by_reason) add(formatted("{}: {}.", incidents::called(nodes, names), reason));
+    if (present.lacks_journals && has_incidents) add("the journals of other nodes: `motetctl why --all` uses ssh.");
+    return out;
+}
+
 std::string explain_incidents(const std::vector<History>& all, const Names& names, const Present& present) {
     const std::vector<Json>& events = all.front().events;
     const std::int64_t since = since_of(all, present);
-    const std::vector<Incident> found = incidents::incidents_in(all, names, since);
+    std::vector<Incident> found = incidents::incidents_in(all, names, since);
     if (events.empty() && found.empty()) return {};
+    const auto restarts = static_cast<std::int64_t>(present.verbose ? 0 : std::erase_if(found, is_restart));
     const std::string span = !events.empty() && ms_of(events.front()) > since
                                  ? "Since the record began at " + when(ms_of(events.front()))
                                  : "In the last " + counted(present.hours, "hour");
+    const std::string hidden =
+        restarts == 0 ? "" : formatted(", but for {}, which --verbose lists", counted(restarts, "orderly restart"));
     return incident_lines(found, all, names) +
-           hanging("", span + (found.empty() ? ": no member went missing." : ": no other incident.")) + "\n";
+           hanging("",
+                   formatted("{}: {}{}.", span, found.empty() ? "no member went missing" : "no other incident", hidden)) +
+           explain_unasked(names, present, !found.empty());
 }
 
 // Bad links can keep a node out that has never been in the ring, and then there is no incident.
@@ -176,11 +195,18 @@ std::string explain_client(const std::vector<History>& all) {
 
 std::string explain(const std::vector<History>& histories, const Names& names, const Present& present) {
     if (histories.empty()) return {};
-    return explain_incidents(histories, names, present) +
-           wrapped_lines(explain_ring(histories.front(), names) +
-                         explain_parts(histories.front(), since_of(histories, present)) +
-                         explain_quorum(histories, present) + explain_client(histories)) +
-           explain_own_gaps(histories.front(), since_of(histories, present));
+    const History& here = histories.front();
+    const std::string found = explain_incidents(histories, names, present);
+    const std::string parts = explain_parts(here, since_of(histories, present));
+    if (present.verbose)
+        return found + (found.empty() ? "" : "\n") +
+               wrapped_lines(explain_ring(here, names) + parts + explain_quorum(histories, present) +
+                             explain_client(histories)) +
+               explain_own_gaps(here, since_of(histories, present));
+    // What keeps this node from serving now is part of the answer, even if no member went missing.
+    const bool serves = !present.down && flag_of(present.quorum, "quorate", true);
+    const std::string now = (present.has_bad_links ? parts : "") + (serves ? "" : explain_quorum(histories, present));
+    return found + (now.empty() ? "" : "\n" + wrapped_lines(now));
 }
 
 Json explain_as_json(const std::vector<History>& histories, const Names& names, const Present& present) {
@@ -191,7 +217,9 @@ Json explain_as_json(const std::vector<History>& histories, const Names& names, 
     for (const Incident& one :
          incidents::incidents_in(histories, names, histories.empty() ? 0 : since_of(histories, present)))
         list.push_back(incident_as_json(one, histories, names));
-    return {{"schema", kSchema}, {"nodes", read}, {"incidents", list}};
+    Json unasked = Json::array();
+    for (const auto& [node, reason] : present.unasked) unasked.push_back({{"node", node}, {"reason", reason}});
+    return {{"schema", kSchema}, {"nodes", read}, {"not_asked", unasked}, {"incidents", list}};
 }
 
 }  // namespace motet::ctl

@@ -1,5 +1,5 @@
-// motetctl why: the incidents with their causes, and then the last change of the ring, of quorum and of clients, in
-// sentences.
+// motetctl why: the incidents with their causes, and on request the last change of the ring, of quorum and of clients,
+// in sentences.
 #pragma once
 #include <string>
 #include <vector>
@@ -14,6 +14,10 @@ struct Present {
     int hours = 24;            // to look back
     bool down = false;         // motet does not run here
     Json quorum = nullptr;     // the section of motet-quorum
+    bool has_bad_links = false;
+    bool verbose = false;
+    bool lacks_journals = false;                       // of the other nodes
+    std::map<std::int64_t, std::string> unasked = {};  // for each node that has told nothing, why not
 };
 
 // `histories`: this node first.

@@ -36,16 +36,18 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
     const auto of_events = [&](const incidents::Nodes& nodes, const char* words) {
         if (!nodes.empty()) out.push_back(formatted("The events of {}{}", incidents::called(nodes, names), words));
     };
-    of_events(unasked, " would tell more. `motetctl why --all` fetches them over ssh.");
+    of_events(unasked, " would tell more. Ask again when the ring has them, or let `motetctl why --all` use ssh.");
     if (incident.causes.contains(Cause::fenced_as_member)) {
         if (std::ranges::count(incident.quotes, Quote::Source::pacemaker, &Quote::source) != 0)
-            out.emplace_back("If Pacemaker's reason is not the loss of the node, begin there.");
+            out.emplace_back(incident.causes.size() == 1
+                                 ? "Begin with Pacemaker's reason above."
+                                 : "If Pacemaker's reason is not the loss of the node, begin there.");
         else if (has_pacemaker(all))
             out.emplace_back(
                 "If Pacemaker has decided on a fencing, the journal of one node says why: `journalctl -u pacemaker -g "
                 "'will be fenced'`");
     }
-    of_events(unreached, " cannot be fetched now. When that works again, run `motetctl why --all`.");
+    of_events(unreached, " cannot be fetched now. Ask again when the ring has them, or when ssh works.");
     of_events(removed, " are no longer asked for. Run `motetctl why` there.");
     if (!mute.empty())
         out.push_back(
@@ -54,6 +56,11 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
                       incidents::called(mute, names)));
     if (incident.causes.size() <= kNamedMax)
         for (const Cause cause : incident.causes) out.emplace_back(about(cause).advice);
+    if (incident.causes.size() <= kNamedMax && incident.links != 0 &&
+        (incident.causes.contains(Cause::carrier_lost) || incident.causes.contains(Cause::switch_down)))
+        out.push_back(incident.links == 1
+                          ? "A second link over another adapter and switch outlasts such a fault."
+                          : formatted("The {} links have failed together, so look for what they share.", incident.links));
     if (out.empty()) out.emplace_back("Read the journals of these nodes and the logs of their switches for that time.");
     return out;
 }

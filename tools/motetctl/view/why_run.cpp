@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <ranges>
 
 #include "libs/base/event_files.h"
 #include "libs/base/format.h"
@@ -14,6 +15,7 @@
 #include "tools/motetctl/remote/pacemaker_tools.h"
 #include "tools/motetctl/remote/sessions.h"
 #include "tools/motetctl/view/journal.h"
+#include "tools/motetctl/view/members.h"
 #include "tools/motetctl/view/why.h"
 #include "tools/motetctl/view/why_files.h"
 
@@ -23,7 +25,7 @@ namespace {
 constexpr int kOk = 0, kNothing = 1, kUsage = 2;
 constexpr std::chrono::seconds kFencerLimit{3};
 
-void ask_members(Reader& reader, const Invocation& invocation) {
+void ask_over_ssh(Reader& reader, const Invocation& invocation) {
     Sessions sessions(invocation, false);
     const Result<change::Survey> survey = change::Survey::take(sessions, {});
     if (!survey) return;
@@ -38,13 +40,35 @@ void ask_members(Reader& reader, const Invocation& invocation) {
                 one.seen.running ? one.seen.id : one.node.id);
             continue;
         }
-        std::fprintf(stderr, "motetctl: node %u (%s) was not asked: %s\n", one.node.id, one.called().c_str(),
+        std::fprintf(stderr, "motetctl: node %u (%s) was not asked over ssh: %s\n", one.node.id, one.called().c_str(),
                      printable(replies[i].error).c_str());
         reader.histories.push_back({.node = one.node.id, .place = host, .events = {}, .silent = true});
     }
 }
 
 void complain_of(const std::string& text) { std::fprintf(stderr, "motetctl: %s\n", printable(text).c_str()); }
+
+// For the members whose events have not come from a file or over ssh.
+void ask_over_ring(Reader& reader, Present& present, const Invocation& invocation) {
+    const auto has = [&](std::int64_t node) {
+        return std::ranges::any_of(reader.histories, [&](const History& one) { return one.node == node && !one.silent; });
+    };
+    const auto lacking = [&] { return !std::ranges::all_of(std::views::keys(reader.names), has); };
+    for (const auto& [node, events] : lacking() ? events_of_members(invocation) : Told()) {
+        if (has(node)) continue;
+        const std::size_t faults = reader.faults.size();
+        if (events && !reader.add({.place = formatted("node {}", node), .events = *events}, node).events.empty()) {
+            std::erase_if(reader.histories, [&](const History& one) { return one.node == node && one.silent; });
+            present.lacks_journals = !invocation.given.has("all");
+        } else {
+            if (events) reader.histories.pop_back();
+            present.unasked[node] = events ? "its answer cannot be understood" : events.error().text;
+        }
+        reader.faults.resize(faults);  // as with this node's own file
+    }
+    for (const std::int64_t node : std::views::keys(reader.names))
+        if (!has(node)) present.unasked.try_emplace(node, "outside this node's ring");
+}
 
 // This node, and with --all the others. Returns whether any has answered.
 bool ask_nodes(Reader& reader, Present& present, const Invocation& invocation) {
@@ -56,9 +80,10 @@ bool ask_nodes(Reader& reader, Present& present, const Invocation& invocation) {
         const Json membership = status ? section(*status, "membership") : members_at_rest();
         present.down = !status;
         if (const Json quorum = status ? section(*status, "quorum") : Json(); quorum.is_object()) present.quorum = quorum;
+        present.has_bad_links = membership.contains("parts");
         reader.add_names(membership);
         const std::string body = events->contains("events") ? events->at("events").body : "";
-        const std::string fencing = fencing_history(invocation), warnings = all ? journal_warnings(invocation) : "";
+        const std::string fencing = fencing_history(invocation), warnings = journal_warnings(invocation);
         reader
             .add({.place = "this node", .events = body, .fencing = fencing, .warnings = warnings},
                  number_of(membership, "node"))
@@ -66,7 +91,7 @@ bool ask_nodes(Reader& reader, Present& present, const Invocation& invocation) {
         // A power cut may have left half a line in the node's own file, which is no fault.
         if (!reader.histories.front().events.empty()) reader.faults.clear();
     }
-    if (all) ask_members(reader, invocation);  // the agents use sudo, here too
+    if (all) ask_over_ssh(reader, invocation);  // the agents use sudo, here too
     present.time_ms = std::int64_t{std::time(nullptr)} * 1000;
     return !std::ranges::all_of(reader.histories, &History::silent);
 }
@@ -119,11 +144,13 @@ int run_why(const Invocation& invocation) {
         report |= *read;
     }
     // A report, or without an answer the first file, takes this node's place.
-    Present present{.hours = std::stoi(hours)};
+    Present present{.hours = std::stoi(hours), .verbose = given.has("verbose")};
     if (!report && !ask_nodes(nodes, present, invocation) && given.operands.empty()) return kNothing;
+    const bool runs_here = !nodes.histories.empty() && !present.down;
     std::ranges::move(files.histories, std::back_inserter(nodes.histories));
     std::ranges::move(files.faults, std::back_inserter(nodes.faults));
     nodes.names.merge(files.names);
+    if (runs_here && !given.has("local")) ask_over_ring(nodes, present, invocation);
     std::ranges::for_each(nodes.faults, complain_of);
     if (std::ranges::all_of(nodes.histories, [](const History& one) { return one.events.empty(); })) return kNothing;
     for (const History& one : nodes.histories)

@@ -1,5 +1,5 @@
-// Quorum as a service: who is in the ring, whether they may act, and who of the clients has to hear of it. Two of Corosync's
-// services live here, quorum (3) and votequorum (5). No clock, no I/O; messages between nodes are Corosync's
+// Quorum as a service: who is in the ring, whether they may act, and who of the clients has to hear of it. Two of
+// Corosync's services live here, quorum (3) and votequorum (5). No clock, no I/O; messages between nodes are Corosync's
 // (libs/wire/votequorum.h), what clients say and hear is libs/wire/client_quorum.h.
 #pragma once
 #include <cstdint>
@@ -36,7 +36,7 @@ public:
     virtual void close(ConnId conn, Close why) = 0;
     virtual void store_expected_votes(std::uint32_t votes) = 0;
     virtual void note(const std::string& line) = 0;
-    virtual void note_quorum(Reason reason, const std::string& why) = 0;   // quorum has come or gone
+    virtual void note_quorum(Reason reason, const std::string& why) = 0;  // quorum has come or gone
 };
 
 class Core final : private Effects {
@@ -58,14 +58,13 @@ public:
     Instant expires() const;
     // The configuration in force is this one. Unless it was reloaded, nothing happens if it was known.
     void on_config(const OwnFile& file, bool reload, Output& out);
-    void on_stored(std::uint32_t expected_votes);              // what an earlier life of this node asked to be kept
-    void on_cancel_wait_for_all(Output& out);                  // an administrator's word
-    void on_leave(Output& out);                                // the node stops in order
+    void on_stored(std::uint32_t expected_votes);  // what an earlier life of this node asked to be kept
+    void on_cancel_wait_for_all(Output& out);      // an administrator's word
+    void on_leave(Output& out);                    // the node stops in order
 
     // From clients. A ConnId is never 0.
     void on_connect(ConnId conn);
-    void on_request(ConnId conn, wire::quorum_client::Request type, std::uint64_t request, ByteView payload,
-                    Output& out);
+    void on_request(ConnId conn, wire::quorum_client::Request type, std::uint64_t request, ByteView payload, Output& out);
     void on_disconnect(ConnId conn);
 
     bool quorate() const { return votes_.quorate() && !lapsed_; }
@@ -82,19 +81,25 @@ public:
     bool synchronised() const { return synchronised_; }
     // Of an open connection; changes nothing. `since`: when the ring was completed or gained quorum, whichever was later.
     // `device_current`: when a request last found the device's vote to be about the present ring. The caller keeps it.
-    void on_lease_request(ConnId conn, std::uint64_t request, Instant since, Instant& device_current, Instant now, Output& out);
+    void on_lease_request(ConnId conn, std::uint64_t request, Instant since, Instant& device_current, Instant now,
+                          Output& out);
     RingId settled_ring() const { return settled_ring_; }
     const Voting& votes() const { return votes_; }
     const std::vector<FileRule>& binding_files() const { return comparison_.binding(); }
     std::span<const NodeId> members() const { return members_; }
     const Rule& rule() const { return votes_.rule(); }
     NodeId self() const { return votes_.voters().self; }
-    std::uint32_t service_of(ConnId conn) const;   // Corosync's number of what a client uses
-    std::string status_json(Instant now) const;    // bounded; for the status page: the decision, its reasons, and what would change it
-    Troubles troubles() const;   // for Health, beside the lack of quorum
+    std::uint32_t service_of(ConnId conn) const;  // Corosync's number of what a client uses
+    std::string status_json(
+        Instant now) const;     // bounded; for the status page: the decision, its reasons, and what would change it
+    Troubles troubles() const;  // for Health, beside the lack of quorum
     std::size_t differences() const { return comparison_.troubles().size() + (unsatisfied_file() != nullptr ? 1 : 0); }
     bool device_is_silent() const { return rule().has_device() && !votes_.local().has(wire::votequorum::kQdeviceAlive); }
-    bool witness_answers() const { return has_witness_in(leases_.entries) || has_witness_in(leases_.pending); }
+    bool witness_answers() const {
+        return has_witness_in(leases_.entries) || has_witness_in(leases_.pending) || leases_.witness_withholds;
+    }
+    // For half of T or more, and this worker has run meanwhile.
+    bool membership_stands_still() const { return look_ == Look::in_time; }
     std::uint64_t dropped() const { return dropped_; }
 
     static constexpr std::size_t kClientsMax = 65536;
@@ -103,7 +108,7 @@ private:
     struct Client {
         wire::quorum_client::Interface interface{};
         bool open = false, tracking = false;
-        bool device = false;   // it has registered or polled for the quorum device
+        bool device = false;  // it has registered or polled for the quorum device
         std::uint32_t model = 0;
         std::uint64_t context = 0;
         MOTET_FIELDS(interface, open, tracking, device, model, context)
@@ -132,7 +137,7 @@ private:
     void note(const std::string& line) override;
 
     template <class Call>
-    auto with(Output& out, Call call);   // `out` is where effects go while `call` runs
+    auto with(Output& out, Call call);  // `out` is where effects go while `call` runs
 
     void answer(ConnId conn, std::uint64_t request, std::uint32_t error, ByteView rest = {});
     void open(ConnId conn, std::uint64_t request, ByteView payload);
@@ -175,54 +180,57 @@ private:
     void compare_again();
     Present present(std::span<const NodeId> nodes) const;
     const FileRule* unsatisfied_file() const { return comparison_.unsatisfied(present(members_)); }
-    std::uint32_t quorate_members() const;   // of the ring that clients know; 0 without quorum
+    std::uint32_t quorate_members() const;  // of the ring that clients know; 0 without quorum
     // The service whose step ends with the count.
-    bool decides(std::uint32_t service) const { return service == (rule().has_votes() ? kVotequorumService : kQuorumService); }
+    bool decides(std::uint32_t service) const {
+        return service == (rule().has_votes() ? kVotequorumService : kQuorumService);
+    }
     std::vector<std::uint32_t> states() const;
     template <class Tell>
     void each(wire::quorum_client::Interface interface, Tell tell);
 
-    Duration timeout_;   // the length of a lease
+    Duration timeout_;  // the length of a lease
     Voting votes_;
     Comparison comparison_;
     Output* out_ = nullptr;
     std::map<ConnId, Client> clients_;
     PendingRegistration pending_;
     HeldPoll held_poll_;
-    bool vote_held_back_ = false;  // The last poll had the vote, and membership does not let it count.
-    std::map<NodeId, Bytes> extra_info_;   // none is empty
+    bool vote_held_back_ = false;         // The last poll had the vote, and membership does not let it count.
+    std::map<NodeId, Bytes> extra_info_;  // none is empty
     // The quorum service's own view of rings.
     RingId ring_;
     std::vector<NodeId> members_, settled_, joined_, left_;
-    // What subscribers were told last: the ring of the members in `settled_`; and the ring, members and states of nodes that
-    // belong to the decision. A notice speaks of one ring, so whoever subscribes during a synchronisation is told the same.
+    // What subscribers were told last: the ring of the members in `settled_`; and the ring, members and states of nodes
+    // that belong to the decision. A notice speaks of one ring, so whoever subscribes during a synchronisation is told the
+    // same.
     RingId settled_ring_;
     struct Decided {
         RingId ring;
         std::vector<NodeId> members;
-        std::vector<std::uint32_t> states;   // pairs of node and state, for votequorum
+        std::vector<std::uint32_t> states;  // pairs of node and state, for votequorum
         MOTET_FIELDS(ring, members, states)
     } decided_;
-    wire::LeaseTable leases_;             // those that have not run out
-    bool lapsed_ = false;                 // they have not sufficed at some moment: no quorum, whatever was counted, until the next ring
-    bool stalled_ = false;                // and the node's own has run out while this worker ran
-    Instant late_since_ = kNever;         // membership owes a table
-    Instant held_until_ = kNever;         // it was replaced after a hang, and the poll stays held
+    wire::LeaseTable leases_;  // those that have not run out
+    bool lapsed_ = false;   // they have not sufficed at some moment: no quorum, whatever was counted, until the next ring
+    bool stalled_ = false;  // and the node's own has run out while this worker ran
+    Instant late_since_ = kNever;  // membership owes a table
+    Instant held_until_ = kNever;  // it was replaced after a hang, and the poll stays held
     // The worker's look at the clock when half of the node's own lease has passed.
     // `extended`: it was late, and the lease was made longer.
     enum class Look : std::uint8_t { due, late, in_time, extended } look_ = Look::due;
-    Reason noted_ = votes_.last().reason;   // in the log
+    Reason noted_ = votes_.last().reason;  // in the log
     Round vote_round_ = 0;
-    bool in_step_ = false;                // votequorum's own step of a synchronisation is open
-    bool synchronised_ = false;           // once
-    bool peer_given_up_ = false;          // an administrator has said that only this node is expected; until it has company
+    bool in_step_ = false;        // votequorum's own step of a synchronisation is open
+    bool synchronised_ = false;   // once
+    bool peer_given_up_ = false;  // an administrator has said that only this node is expected; until it has company
     bool all_motet_ = true, warned_wide_ = false;
     std::uint64_t dropped_ = 0;
 
     // What a successor of this process has to know.
-    MOTET_FIELDS(timeout_, votes_, comparison_, clients_, pending_, held_poll_, extra_info_, ring_, members_, settled_, joined_, left_, settled_ring_,
-                 decided_, leases_, lapsed_, stalled_, late_since_, held_until_, look_, noted_, vote_round_, in_step_, synchronised_,
-                 peer_given_up_, all_motet_, warned_wide_, dropped_)
+    MOTET_FIELDS(timeout_, votes_, comparison_, clients_, pending_, held_poll_, extra_info_, ring_, members_, settled_,
+                 joined_, left_, settled_ring_, decided_, leases_, lapsed_, stalled_, late_since_, held_until_, look_,
+                 noted_, vote_round_, in_step_, synchronised_, peer_given_up_, all_motet_, warned_wide_, dropped_)
     bool is_valid() const;
 };
 
