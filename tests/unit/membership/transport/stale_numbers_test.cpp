@@ -10,34 +10,33 @@ Instant second(int count) { return Instant{} + seconds(count); }
 
 constexpr StaleNumbers::Counts kNoFrame{10, 1000, 0}, kHalf{10, 1000, 5}, kAll{10, 1000, 10};
 
-bool renews(StaleNumbers& stale, std::initializer_list<StaleNumbers::Counts> links, Instant now) {
+bool drops(StaleNumbers& stale, std::initializer_list<StaleNumbers::Counts> links, Instant now) {
     for (const StaleNumbers::Counts& link : links) stale.on_look({}, link, now);
-    return stale.take_verdict();
+    return stale.take_dropped();
 }
 
-TEST(StaleNumbers, ALinkThatWasDownHasNone) {
+TEST(StaleNumbers, OnlyAProcessThatAnswersLongAfterTheFirstFrameHasAPredecessor) {
     StaleNumbers stale;
-    stale.silent(second(1));
-    EXPECT_TRUE(renews(stale, {kNoFrame}, second(2)));
-    stale.unreachable(second(2));
-    EXPECT_FALSE(renews(stale, {kNoFrame}, second(3)));
+    EXPECT_FALSE(stale.has_predecessor(second(5)));
+    stale.on_look({}, kAll, second(6));
+    stale.on_look({}, kAll, second(7));
+    EXPECT_FALSE(stale.has_predecessor(second(6)));
+    EXPECT_TRUE(stale.has_predecessor(second(7)));
 }
 
-TEST(StaleNumbers, AShareCountsOnlyForAProcessThatCameWhileTheLinkWasUp) {
+TEST(StaleNumbers, PacketsWithoutAFrameCountOnlyAfterTrouble) {
     StaleNumbers stale;
-    stale.unreachable(second(1));
-    stale.trouble(second(2), second(1));
-    EXPECT_FALSE(renews(stale, {kHalf}, second(2)));
-    stale.trouble(second(5), second(5));
-    EXPECT_TRUE(renews(stale, {kHalf}, second(5)));
-    stale.trouble(second(60), second(5));
-    EXPECT_FALSE(renews(stale, {kHalf}, second(60)));
+    EXPECT_FALSE(drops(stale, {kNoFrame}, second(1)));
+    stale.trouble(second(2));
+    EXPECT_FALSE(drops(stale, {kHalf}, second(2)));
+    EXPECT_TRUE(drops(stale, {kNoFrame}, second(3)));
+    EXPECT_FALSE(drops(stale, {kNoFrame}, second(60)));
 }
 
 TEST(StaleNumbers, LateCopiesOnASlowLinkAreNone) {
     StaleNumbers stale;
-    stale.trouble(second(5), second(5));
-    EXPECT_FALSE(renews(stale, {kAll, {40, 4000, 10}}, second(5)));
+    stale.trouble(second(5));
+    EXPECT_FALSE(drops(stale, {kAll, {40, 4000, 10}}, second(5)));
 }
 
 }  // namespace
