@@ -56,6 +56,7 @@ constexpr Field kFields[] = {
     {EventKind::view, "refused", Type::numbers},
     {EventKind::view, "unwatched", Type::numbers},
     {EventKind::view, "links", Type::numbers},
+    {EventKind::view, "down_before", Type::numbers},
     {EventKind::view, "no_carrier", Type::numbers},
     {EventKind::view, "no_address", Type::numbers},
     {EventKind::quorum, "quorate", Type::flag},

@@ -39,4 +39,8 @@ inline constexpr std::array<Meaning, 7> kValues{{{"Fifty-Fifty split", "ffsplit"
 inline constexpr std::string_view kHost = "QNetd host", kPreferredNode = "Node with node ID ";
 }  // namespace qdevice
 
+// In Pacemaker's history of fencings: the program with which an administrator orders one, also through pcs and crmsh, and
+// the delegate of one that an administrator has only confirmed.
+inline constexpr std::string_view kFencingByHand = "stonith_admin", kConfirmedByHand = "a human";
+
 }  // namespace motet::ctl::fixed

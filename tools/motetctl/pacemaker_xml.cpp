@@ -448,7 +448,7 @@ Result<std::vector<FenceEvent>> read_fence_events(std::string_view xml) {
     std::vector<FenceEvent> out;
     for (const Element one : descendants(root_of(document), "fence_event"))
         out.push_back({property(one, "action"), property(one, "target"), property(one, "status"), property(one, "client"),
-                       property(one, "origin"), property(one, "completed")});
+                       property(one, "origin"), property(one, "completed"), property(one, "delegate")});
     return out;
 }
 

@@ -85,7 +85,7 @@ struct OperationHistory {
 };
 
 struct FenceEvent {
-    std::string action, target, status, client, origin, completed;
+    std::string action, target, status, client, origin, completed, delegate;
 };
 
 Result<Cib> read_cib(std::string_view xml);

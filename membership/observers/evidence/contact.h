@@ -47,7 +47,8 @@ public:
     void on_departure(Instant now) {
         if (state_ != State::answering || last_.good || !last_.has_lost) return;
         faded_ = waited_at(now) >= kSilenceLeast;
-        state_ = faded_ ? silence() : State::lossy;
+        // A node that has just woken has had no time for any answer.
+        if (faded_ || last_.answers != sound_.answers) state_ = faded_ ? silence() : State::lossy;
     }
 
     State state() const { return state_; }

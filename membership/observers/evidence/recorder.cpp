@@ -179,9 +179,14 @@ void Recorder::tell(const Findings& found, Instant now) {
     const auto about = [&](const char* field, const std::vector<NodeId>& nodes, const std::string& words) {
         if (!nodes.empty()) fields.numbers(field, nodes), say(words + named(nodes));
     };
-    std::vector<std::uint32_t> in_use;
-    for (std::uint32_t n = 0; n < links_.size(); ++n)
-        if (is_recent(links_[n].up_at, now)) in_use.push_back(n);
+    std::vector<std::uint32_t> in_use, down_before;
+    const std::vector<std::string>& addresses = settings_.self().addresses;
+    for (std::uint32_t n = 0; n < links_.size(); ++n) {
+        if (is_recent(links_[n].up_at, now))
+            in_use.push_back(n);
+        else if (n < addresses.size() && !addresses[n].empty())
+            down_before.push_back(n);
+    }
     fields.numbers("links", in_use).numbers("no_carrier", found.no_carrier).numbers("no_address", found.no_address);
     for (const std::uint32_t n : found.no_carrier) say(links_[n].now.interface + " has lost its carrier");
     for (const std::uint32_t n : found.no_address) say("the address " + links_[n].now.address + " is gone");
@@ -199,11 +204,16 @@ void Recorder::tell(const Findings& found, Instant now) {
     }
     if (!found.lossy.empty()) fields.number("loss_permille", loss).number("round_trip_ms", round_trip);
     about("lossy", found.lossy,
-          std::to_string(loss / 10) + " % loss and round trips of up to " + std::to_string(round_trip) + " ms with ");
+          std::to_string(loss / 10) + " % of the round trips are lost, and the others take up to " +
+              std::to_string(round_trip) + " ms, with ");
     about("faded", found.faded, "before that, many packets were lost with ");
     if (is_recent(stalled_at_, now)) fields.flag("message_missed", true), say("tokens have passed, and a message has not");
     if (found.no_token) say("the token is lost");
     about("unwatched", unwatched(), "there are no heartbeats with ");
+    if (!text.empty() && !in_use.empty() && !down_before.empty()) {
+        fields.numbers("down_before", down_before);
+        for (const std::uint32_t n : down_before) say("link " + std::to_string(n) + " was down already");
+    }
     if (text.empty()) say("no heartbeat is overdue");
     if (found.no_witness) fields.flag("no_witness", true), say("the witness does not answer");
     Duration late;

@@ -62,7 +62,7 @@ def reads():
     status, answer, _ = why(FAILED_STOP)
     checks.that("Pacemaker's reason is quoted", status == 0 and "db failed there" in "".join(answer.splitlines()[:8]), answer)
     incident = json.loads(why("--json", FAILED_STOP)[1])["incidents"][0]
-    checks.that("and excludes nothing", {"fenced-as-member", "carrier-lost"} < set(incident["causes"]) and incident["quotes"], incident)
+    checks.that("and gives the cause", incident["causes"] == ["fenced-as-member"] and incident["quotes"], incident)
 
 
 def writes_nothing():

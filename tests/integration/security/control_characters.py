@@ -39,7 +39,7 @@ COMMANDS = {
     "corosync-cfgtool -n": b"Local node",
     "corosync-blackbox": b"QZ",
     "motetctl top --once": b"QZ",
-    "motetctl why": b"The ring",
+    "motetctl why --verbose": b"The ring",
 }
 WITH_JSON = {
     "confdb dump": "Büro".encode(),

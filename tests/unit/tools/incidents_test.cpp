@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <format>
+
 #include "tools/motetctl/incidents/reading.h"
 
 namespace motet::ctl::incidents {
@@ -101,21 +103,39 @@ TEST_F(Incidents, AHangIsNamedOnlyByThoseWhoSawIt) {
     EXPECT_EQ(only().causes, Causes{engine_hung});
 }
 
-TEST_F(Incidents, AFencingBeforeTheLossIsItsCause) {
+TEST_F(Incidents, AFencingThatWasOrderedBeforeTheLossIsItsCause) {
     others_miss_the_third();
     third_boots();
-    const auto fenced = [&](int second, bool done) {
-        all[0].fencings.push_back({{"time_ms", second * 1000}, {"target", "gamma"}, {"done", done}});
+    const auto fenced = [&](int second, const char* status, const char* client, const char* delegate = "beta") {
+        all[0].fencings = *fencings_of(
+            std::format(R"(<pacemaker-result><fence_event target="gamma" status="{}" client="{}.1" delegate="{}" )"
+                        R"(completed="1970-01-01 00:16:{}Z"/></pacemaker-result>)",
+                        status, client, delegate, second - 960));
         return only().causes;
     };
-    EXPECT_EQ(fenced(200, true), any_cause());
-    EXPECT_EQ(fenced(1002, true), any_cause());
+    EXPECT_EQ(fenced(1000, "success", "stonith_admin"), Causes{fenced_as_member});
+    EXPECT_EQ(fenced(1000, "success", "stonith_admin", "a human"), any_cause());
+    EXPECT_EQ(fenced(1015, "success", "stonith_admin"), any_cause());
+    EXPECT_EQ(fenced(1000, "success", "pacemaker-controld"), any_cause());
     all[1].warnings = {{{"time_ms", 1'000'000}, {"target", "gamma"}, {"text", "no longer part of the cluster"}}};
     EXPECT_EQ(only().causes, any_cause());
     all[1].warnings = {{{"time_ms", 990'000}, {"target", "gamma"}, {"text", "db failed there"}}};
-    EXPECT_EQ(only().causes, Causes{fenced_as_member});
-    EXPECT_EQ(fenced(991, false), any_cause());
-    EXPECT_EQ(fenced(993, true), Causes{fenced_as_member});
+    EXPECT_EQ(fenced(1015, "success", "pacemaker-controld"), Causes{fenced_as_member});
+    EXPECT_EQ(fenced(991, "failed", "pacemaker-controld"), any_cause());
+}
+
+TEST_F(Incidents, APowerCutSoonAfterAFencingIsAnIncidentOfItsOwn) {
+    others_miss_the_third();
+    add({3}, 1010, "start", "", "motet");
+    ring({1, 2, 3}, 1011);
+    add({1, 2}, 1030, "view", R"("left":[3])");
+    ring({1, 2}, 1030);
+    third_boots();
+    all[0].fencings = {{{"time_ms", 999'500}, {"target", "gamma"}, {"done", true}},
+                       {{"time_ms", 1'031'000}, {"target", "gamma"}, {"done", true}}};
+    const Incident last = incidents_in(all, {{3, "gamma"}}).back();
+    EXPECT_TRUE(last.causes.contains(machine_down));
+    EXPECT_FALSE(std::ranges::contains(last.evidence, "Node 3 (gamma) came back, and was then fenced."));
 }
 
 TEST_F(Incidents, EventsThatWereFetchedBeforeTheLossHaveNotBrokenOff) {
@@ -158,7 +178,7 @@ TEST_F(Incidents, TheJournalsAreQuotedForTheirOwnIncidentByEachNodesClock) {
     for (const Quote& quote : one.quotes) texts += quote.text + ";";
     EXPECT_EQ(texts, "db failed there;out of memory;trace 2;trace 3;");
     EXPECT_EQ(one.quotes.at(0).time_ms, 970'000);
-    EXPECT_EQ(one.causes, any_cause());
+    EXPECT_EQ(one.causes, Causes{fenced_as_member});
 }
 
 TEST_F(Incidents, APauseWithTheClockStoppedIsAPause) {

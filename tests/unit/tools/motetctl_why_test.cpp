@@ -64,7 +64,7 @@ TEST(MotetctlWhy, AdvisesAllOnlyForANodeThatItWouldAsk) {
     const std::string text = in_full({here()}, {{1, "alpha"}, {2, "beta"}});
     EXPECT_TRUE(has(text, "no longer in the nodelist")) << text;
     EXPECT_FALSE(has(text, "--all")) << text;
-    EXPECT_TRUE(has(in_full({here()}, {{1, "alpha"}, {2, "beta"}, {3, ""}}), "why --all` use ssh"));
+    EXPECT_TRUE(has(in_full({here()}, {{1, "alpha"}, {2, "beta"}, {3, ""}}), "with `--all` over ssh"));
 }
 
 TEST(MotetctlWhy, RestartsAndTheClosingLinesComeOnRequest) {
@@ -77,11 +77,13 @@ TEST(MotetctlWhy, RestartsAndTheClosingLinesComeOnRequest) {
     EXPECT_FALSE(has(text, "orderly-stop") || has(text, "The ring") || has(text, "quorate") || has(text, "Clients"))
         << text;
     EXPECT_TRUE(has(in_full({history}), "orderly-stop"));
+    history.fencings = {{{"time_ms", 501'000}, {"target", "gamma"}, {"done", true}}};
+    EXPECT_TRUE(has(explain({history}, {{3, "gamma"}}), "The node was then fenced."));
     EXPECT_TRUE(has(explain({history}, {}, {.quorum = {{"quorate", false}, {"why", "too few"}}}), "Now: too few"));
 }
 
 TEST(MotetctlWhy, AdvisesASecondLinkOnlyToThoseWithOne) {
-    const auto with_links = [](const Json& links) {
+    const auto with_links = [](const Json& links, bool one_was_down = false) {
         std::vector<History> all;
         for (const int node : {1, 2, 3}) {
             const Json others = node == 3 ? Json{1, 2} : Json{3};
@@ -95,9 +97,12 @@ TEST(MotetctlWhy, AdvisesASecondLinkOnlyToThoseWithOne) {
                  {"no_carrier", node == 3 ? links : Json::array()}},
                 {{"time_ms", 95'000}, {"kind", "view"}, {"left", others}}};
         }
+        if (one_was_down) all.back().events[1]["down_before"] = {1};
         return explain(all);
     };
     EXPECT_TRUE(has(with_links(Json::array({0})), "A second link"));
+    const std::string late = with_links(Json::array({0}), true);
+    EXPECT_TRUE(has(late, "Another link had failed earlier") && !has(late, "second link")) << late;
     const std::string text = with_links({0, 1});
     EXPECT_TRUE(has(text, "carrier-lost") && has(text, "The 2 links have failed together") && !has(text, "second link"))
         << text;

@@ -65,7 +65,7 @@ inline constexpr std::array<CauseText, 17> kCauses{{
     {"file-differs", "the nodes have different configurations",
      "Compare the files. To spread the right one, run `motetctl apply` on a node that has it."},
     {"fenced-as-member", "Pacemaker fenced the node while it was in the ring",
-     "Mend what made Pacemaker decide on that, as the ring had no fault."},
+     "The ring had no fault. `crm_mon -1` on a node shows the actions that have failed."},
     {"orderly-stop", "Motet was stopped in order", "If nobody meant to stop it, `motetctl events` there shows who asked."},
 }};
 static_assert(kCauses.size() == static_cast<std::size_t>(Cause::orderly_stop) + 1);

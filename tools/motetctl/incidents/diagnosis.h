@@ -12,7 +12,8 @@ struct Finding {
     Nodes unheard = {};                      // their events would tell more
     Nodes broken_off = {};                   // their records end without a word
     bool secondary = false;                  // nothing was wrong between these nodes; another loss may have parted them
-    std::size_t links = 0;                   // that were in use; 0: not known
+    std::size_t links = 0;                   // that the lost nodes had in use; 0: not known
+    bool link_was_down = false;              // They had a further one, which had failed earlier.
 };
 
 struct BrokenRing {

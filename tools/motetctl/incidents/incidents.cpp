@@ -8,6 +8,9 @@ namespace motet::ctl::incidents {
 namespace {
 
 constexpr std::int64_t kRelapseMs = 60'000;  // a node that is lost again so soon after its return has the same incident
+// Pacemaker's nodes learn of a fencing through the ring. So one that has cost a member ends with the next ring, by a time
+// that may be in whole seconds.
+constexpr std::int64_t kWithRingMs = 2000;
 
 // The members need not agree on the ring that has broken: some may have entered one more than the others.
 Account account_near(const Record& record, const Account& first) {
@@ -66,9 +69,11 @@ std::vector<Fencing> fencings_in(std::span<const Record> records, const Names& n
     if (best == records.end()) return out;
     for (const Json& one : best->history->fencings) {
         const auto name = std::ranges::find(names, text_of(one, "target"), &Names::value_type::second);
-        out.push_back({best->aligned(ms_of(one)), name == names.end() ? 0 : name->first, flag_of(one, "done", false),
-                       text_of(one, "text")});
+        out.push_back({best->aligned(ms_of(one)), name == names.end() ? 0 : name->first,
+                       flag_of(one, "done", false) && !flag_of(one, "confirmed", false), flag_of(one, "by_hand", false),
+                       text_of(one, "origin"), text_of(one, "text")});
     }
+    std::ranges::stable_sort(out, {}, &Fencing::time_ms);
     return out;
 }
 
@@ -159,9 +164,9 @@ bool absorb_fencing(Incident& earlier, Incident& later, std::span<const Fencing>
     if (!mute || earlier.until_ms < 0 || back_ms < 0 || later.time_ms - earlier.last_ms > kRelapseMs + later.timeout_ms ||
         earlier.causes == Causes{Cause::orderly_stop} || !std::ranges::includes(earlier.nodes, later.nodes))
         return false;
-    if (was_fenced(earlier.nodes, fencings, earlier.time_ms, earlier.until_ms)) return false;
+    if (was_fenced(earlier.nodes, fencings, earlier.time_ms - kWithRingMs, earlier.until_ms)) return false;
     const std::string who = called(later.nodes, names);
-    if (!was_fenced(later.nodes, fencings, earlier.until_ms, later.time_ms + kRelapseMs)) {
+    if (!was_fenced(later.nodes, fencings, earlier.until_ms, later.time_ms + kWithRingMs)) {
         later.evidence.push_back(sentence(who + " had just been away, so this may be the fencing for that"));
         return false;
     }
@@ -173,26 +178,31 @@ bool absorb_fencing(Incident& earlier, Incident& later, std::span<const Fencing>
     return true;
 }
 
-// A node is missed T after it has lost its power. So a fencing that was ordered or done well before was not for its loss.
-// `back_ms`: when it has last returned.
-void name_fencing_of_member(Incident& incident, std::int64_t back_ms, std::span<const Fencing> fencings,
-                            const Names& names) {
-    constexpr std::int64_t kRoundedMs = 1200;  // Pacemaker may give its times in whole seconds
-    if (incident.nodes.size() != 1 || !incident.seen || !incident.causes.contains(Cause::fenced_as_member)) return;
-    const std::int64_t before_ms = incident.time_ms - std::max(kRoundedMs, incident.timeout_ms / 4);
+// A node is missed T after it has lost its power. So a fencing that was ordered well before was not for its loss, and
+// neither was one that an administrator had finished by then. `back_ms`: when the node has last returned.
+void add_fencing(Incident& incident, std::int64_t back_ms, std::span<const Fencing> all, const Names& names) {
     const std::int64_t from_ms = std::max(back_ms, incident.time_ms - 2 * incident.timeout_ms);
+    const std::int64_t until_ms =
+        std::min(incident.last_ms + kRelapseMs, incident.until_ms < 0 ? INT64_MAX : incident.until_ms + kRelapseMs / 2);
     const auto reason = std::ranges::find(incident.quotes, Quote::Source::pacemaker, &Quote::source);
-    const bool ordered = reason != incident.quotes.end() && reason->time_ms < before_ms &&
-                         reason->time_ms > from_ms - kRelapseMs && std::ranges::none_of(fencings, [&](const Fencing& one) {
-                             return !one.done && incident.nodes.contains(one.node) && one.time_ms >= reason->time_ms &&
-                                    one.time_ms <= incident.time_ms + incident.timeout_ms;
-                         });
-    if (!was_fenced(incident.nodes, fencings, from_ms, ordered ? incident.time_ms + kRelapseMs : before_ms)) return;
+    const bool ordered = reason != incident.quotes.end() && reason->time_ms < incident.time_ms - incident.timeout_ms / 4 &&
+                         reason->time_ms > from_ms - kRelapseMs / 3;
+    const auto first = std::ranges::find_if(all, [&](const Fencing& one) {
+        return incident.nodes.contains(one.node) && one.time_ms <= until_ms &&
+               one.time_ms >= (ordered ? reason->time_ms - kWithRingMs / 2 : from_ms) && (ordered || one.done);
+    });
+    incident.fenced = first != all.end() && first->done;
+    if (incident.fenced && !first->by_hand) incident.fenced_from = first->origin;
+    const bool by_hand = incident.fenced && first->by_hand && first->time_ms <= incident.time_ms + kWithRingMs;
+    // The history is gone where Pacemaker does not run.
+    if (incident.nodes.size() != 1 || !incident.causes.contains(Cause::fenced_as_member) ||
+        !(by_hand || (ordered && (incident.fenced || all.empty()))))
+        return;
     incident.causes = {Cause::fenced_as_member};
     incident.unheard = incident.broken_off = {};
     incident.evidence.insert(incident.evidence.begin(),
-                             sentence(formatted("Pacemaker had {} {} before the others missed it",
-                                                ordered ? "decided to fence" : "fenced", called(incident.nodes, names))));
+                             sentence(formatted("The fencing of {} was ordered{} before the others missed it",
+                                                called(incident.nodes, names), by_hand ? " by hand" : "")));
 }
 
 }  // namespace
@@ -218,7 +228,7 @@ std::vector<Incident> incidents_in(std::span<const History> histories, const Nam
     add_quotes(all, records, names);
     std::map<std::int64_t, std::int64_t> back;
     for (Incident& one : all) {
-        name_fencing_of_member(one, back[*one.nodes.begin()], fencings, names);
+        add_fencing(one, back[*one.nodes.begin()], fencings, names);
         for (const std::int64_t node : one.nodes) back[node] = std::max(back[node], one.until_ms);
     }
     // A listed node that is still away is of interest however long ago it went.

@@ -22,11 +22,15 @@ struct Incident : Finding {
     std::int64_t time_ms = 0, until_ms = -1;  // -1: not all of the nodes are known to be back
     std::int64_t last_ms = 0;                 // of the last ring that has broken
     std::int64_t timeout_ms = 0;
-    bool seen = false;               // otherwise no node ran to see it, and `time_ms` is the last event before it
-    Nodes members = {};              // before it
-    int times = 1;                   // that a node went missing, each soon after its return
+    bool seen = false;   // otherwise no node ran to see it, and `time_ms` is the last event before it
+    Nodes members = {};  // before it
+    int times = 1;       // that a node went missing, each soon after its return
+    bool fenced = false;
+    std::string fenced_from = {};    // the node whose Pacemaker has decided on that
     std::vector<Quote> quotes = {};  // Pacemaker's first
     std::vector<Moment> timeline = {};
+
+    bool is_orderly() const { return causes == Causes{Cause::orderly_stop} && !fenced; }
 };
 
 inline constexpr std::size_t kTimelineMax = 12, kEvidenceMax = 4;
@@ -39,8 +43,9 @@ void add_quotes(std::span<Incident> all, std::span<const Record> records, const 
 
 struct Fencing {
     std::int64_t time_ms = 0, node = 0;  // 0: Pacemaker has another name for it
-    bool done = false;
-    std::string text;
+    bool done = false;                   // by a device
+    bool by_hand = false;
+    std::string origin, text;
 };
 std::vector<Moment> timeline_of(const Incident& incident, std::span<const Record> records,
                                 std::span<const Fencing> fencings);

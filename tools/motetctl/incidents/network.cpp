@@ -28,9 +28,11 @@ public:
             found_.causes.insert(machine_paused);
             say({node}, "was not scheduled for " + seconds_of(account.paused_ms));
         }
-        for (const auto& [node, account] : observers_)
-            if (account->network != nullptr)
-                found_.links = std::max(found_.links, nodes_in(*account->network, "links").size());
+        for (const auto& [node, account] : observers_) {
+            if (account->network == nullptr || !found_.nodes.contains(node)) continue;
+            found_.links = std::max(found_.links, nodes_in(*account->network, "links").size());
+            found_.link_was_down |= account->network->contains("down_before");
+        }
         quote();
         if (found_.causes.size() == 1) found_.unheard.clear();
         return found_;

@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::int64_t kBeforeMs = 600'000;  // a fence device can be slow, and so can the death of a machine
 constexpr std::int64_t kAfterMs = 2000;
+constexpr std::int64_t kWarning = 4, kBootMs = 10'000;  // every boot begins with some mere warnings
 constexpr std::size_t kReasonsMax = 2, kKernelLinesMax = 3;
 
 struct Line {
@@ -73,7 +74,8 @@ void add_quotes(std::span<Incident> all, std::span<const Record> records, const 
             // Each boot has warnings of its own, and those of the next one say nothing.
             if (line.quote.source == Quote::Source::pacemaker)
                 reasons.push_back(&line);
-            else if (line.boot_ms < incident.time_ms - incident.timeout_ms)
+            else if (line.boot_ms < incident.time_ms - incident.timeout_ms &&
+                     (line.priority < kWarning || time_ms - line.boot_ms > kBootMs))
                 warnings.push_back(&line);
         }
         incident.quotes = chosen(reasons, std::move(warnings));

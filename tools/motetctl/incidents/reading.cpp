@@ -6,6 +6,7 @@
 
 #include "libs/base/format.h"
 #include "libs/base/ids.h"
+#include "tools/motetctl/fixed_words.h"
 #include "tools/motetctl/incidents/old_events.h"
 #include "tools/motetctl/pacemaker_xml.h"
 
@@ -184,12 +185,18 @@ Result<std::vector<Json>> fencings_of(std::string_view xml) {
         if (!time || event.action == "on") continue;
         if (out.size() == kFencingsMax) return Error{formatted("it has more than {} fencings", kFencingsMax)};
         const bool done = event.status == "success";
-        out.push_back(
-            {{"time_ms", *time},
-             {"target", printable(event.target)},
-             {"done", done},
-             {"text", printable(formatted("{}{} ({}), for {} on {}", done ? "has fenced " : "has failed to fence ",
-                                          event.target, event.action, event.client, event.origin))}});
+        const bool confirmed = event.delegate == fixed::kConfirmedByHand;
+        const std::string text = confirmed
+                                     ? formatted("was told on {} that {} is off", event.origin, event.target)
+                                     : formatted("{}{} ({}), for {} on {}", done ? "has fenced " : "has failed to fence ",
+                                                 event.target, event.action, event.client, event.origin);
+        out.push_back({{"time_ms", *time},
+                       {"target", printable(event.target)},
+                       {"done", done},
+                       {"confirmed", confirmed},
+                       {"by_hand", event.client.starts_with(fixed::kFencingByHand)},
+                       {"origin", printable(event.origin)},
+                       {"text", printable(text)}});
     }
     return out;
 }

@@ -5,6 +5,7 @@
 #include "libs/base/format.h"
 #include "libs/base/text.h"
 #include "tools/motetctl/fields.h"
+#include "tools/motetctl/fixed_words.h"
 #include "tools/motetctl/programs.h"
 
 namespace motet::ctl {
@@ -14,6 +15,8 @@ constexpr std::chrono::seconds kJournalLimit{10};
 constexpr std::size_t kQuotedBytesMax = 300;
 // As in "warning: Cluster node gamma will be fenced: db failed there", of Pacemaker 2 and 3.
 constexpr std::string_view kFenced = " will be fenced", kLevel = "warning: ";
+// As in "notice: Client stonith_admin.143 wants to fence (reboot) gamma using any device".
+constexpr std::string_view kWants = " wants to fence (", kClient = "Client ";
 
 Program journal_query(std::vector<std::string> words) {
     words.insert(words.begin(),
@@ -42,6 +45,10 @@ void add_entry(Json& warnings, const Json& entry, bool of_kernel) {
         const std::string before = text.substr(0, end);
         warnings.push_back({{"time_ms", time_ms}, {"text", text}, {"target", before.substr(before.rfind(' ') + 1)}});
     }
+    const std::size_t client = text.find(std::string(kClient).append(fixed::kFencingByHand)), wants = text.find(kWants);
+    if (client == std::string::npos || wants == std::string::npos) return;
+    if (const std::vector<std::string> words = words_of(text.substr(wants + kWants.size())); words.size() > 1)
+        warnings.push_back({{"time_ms", time_ms}, {"text", text.substr(client)}, {"target", words[1]}});
 }
 
 }  // namespace
@@ -49,8 +56,9 @@ void add_entry(Json& warnings, const Json& entry, bool of_kernel) {
 std::string journal_warnings(const Invocation& invocation) {
     // The journal is about the node in the usual directory.
     if (invocation.runtime_dir != MOTET_RUNDIR) return "";
-    std::vector<Program> queries{
-        journal_query({"--identifier=pacemaker-schedulerd", "--priority=warning", "--lines=2000"})};
+    std::vector<Program> queries{journal_query({"--identifier=pacemaker-schedulerd", "--priority=warning", "--lines=2000"}),
+                                 journal_query({"--identifier=pacemaker-fenced", "--priority=notice", "--lines=2000"})};
+    const std::size_t of_pacemaker = queries.size();
     // Each priority has its own share of lines, or a long trace would push its cause out.
     for (const char* boot : {"--boot=-2", "--boot=-1", "--boot=0"})
         for (int priority = LOG_EMERG; priority <= LOG_WARNING; ++priority)
@@ -61,7 +69,7 @@ std::string journal_warnings(const Invocation& invocation) {
     Json warnings = Json::array();
     for (const Outcome& answer : answers) {
         for (const std::string& line : lines_of(answer.output))
-            add_entry(warnings, Json::parse(line, nullptr, false), &answer != answers.data());
+            add_entry(warnings, Json::parse(line, nullptr, false), &answer >= &answers[of_pacemaker]);
     }
     return dumped({{"schema", kSchema}, {"warnings", warnings}}) + "\n";
 }

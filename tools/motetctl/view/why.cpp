@@ -146,9 +146,7 @@ std::string explain_own_gaps(const History& here, std::int64_t since) {
     return out;
 }
 
-bool is_restart(const Incident& one) {
-    return one.causes == incidents::Causes{incidents::Cause::orderly_stop} && one.until_ms >= 0;
-}
+bool is_restart(const Incident& one) { return one.is_orderly() && one.until_ms >= 0; }
 
 std::string explain_unasked(const Names& names, const Present& present, bool has_incidents) {
     std::map<std::string, incidents::Nodes> by_reason;
@@ -205,7 +203,8 @@ std::string explain(const std::vector<History>& histories, const Names& names, c
                explain_own_gaps(here, since_of(histories, present));
     // What keeps this node from serving now is part of the answer, even if no member went missing.
     const bool serves = !present.down && flag_of(present.quorum, "quorate", true);
-    const std::string now = (present.has_bad_links ? parts : "") + (serves ? "" : explain_quorum(histories, present));
+    const std::string now = (present.wait.empty() ? "" : "Now " + present.wait + ".\n") +
+                            (present.has_bad_links ? parts : "") + (serves ? "" : explain_quorum(histories, present));
     return found + (now.empty() ? "" : "\n" + wrapped_lines(now));
 }
 

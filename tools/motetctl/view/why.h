@@ -14,6 +14,7 @@ struct Present {
     int hours = 24;            // to look back
     bool down = false;         // motet does not run here
     Json quorum = nullptr;     // the section of motet-quorum
+    std::string wait = {};     // what the ring waits for
     bool has_bad_links = false;
     bool verbose = false;
     bool lacks_journals = false;                       // of the other nodes

@@ -36,18 +36,18 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
     const auto of_events = [&](const incidents::Nodes& nodes, const char* words) {
         if (!nodes.empty()) out.push_back(formatted("The events of {}{}", incidents::called(nodes, names), words));
     };
-    of_events(unasked, " would tell more. Ask again when the ring has them, or let `motetctl why --all` use ssh.");
+    of_events(unasked, " would tell more. `motetctl why` gets them from a member of the ring, and with `--all` over ssh.");
     if (incident.causes.contains(Cause::fenced_as_member)) {
-        if (std::ranges::count(incident.quotes, Quote::Source::pacemaker, &Quote::source) != 0)
-            out.emplace_back(incident.causes.size() == 1
-                                 ? "Begin with Pacemaker's reason above."
-                                 : "If Pacemaker's reason is not the loss of the node, begin there.");
-        else if (has_pacemaker(all))
-            out.emplace_back(
-                "If Pacemaker has decided on a fencing, the journal of one node says why: `journalctl -u pacemaker -g "
-                "'will be fenced'`");
+        const auto reason = std::ranges::find(incident.quotes, Quote::Source::pacemaker, &Quote::source);
+        if (reason != incident.quotes.end() && reason->time_ms < incident.time_ms && incident.causes.size() > 1)
+            out.emplace_back("Begin with Pacemaker's reason, which it gave before the loss.");
+        if (reason == incident.quotes.end() && has_pacemaker(all) && (!incident.fenced || !incident.fenced_from.empty()))
+            out.push_back(formatted("{}: `journalctl -u pacemaker -g 'will be fenced'`",
+                                    incident.fenced
+                                        ? formatted("The journal of {} says why Pacemaker has fenced", incident.fenced_from)
+                                        : "If Pacemaker has decided on a fencing, the journal of one node says why"));
     }
-    of_events(unreached, " cannot be fetched now. Ask again when the ring has them, or when ssh works.");
+    of_events(unreached, " cannot be fetched now. Ask again after a return to the ring, or when ssh works.");
     of_events(removed, " are no longer asked for. Run `motetctl why` there.");
     if (!mute.empty())
         out.push_back(
@@ -56,13 +56,22 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
                       incidents::called(mute, names)));
     if (incident.causes.size() <= kNamedMax)
         for (const Cause cause : incident.causes) out.emplace_back(about(cause).advice);
-    if (incident.causes.size() <= kNamedMax && incident.links != 0 &&
-        (incident.causes.contains(Cause::carrier_lost) || incident.causes.contains(Cause::switch_down)))
+    if (incident.link_was_down)
+        out.emplace_back("Another link had failed earlier, so mend that too. `motetctl links` shows all of them.");
+    else if (incident.causes.size() <= kNamedMax && incident.links != 0 &&
+             (incident.causes.contains(Cause::carrier_lost) || incident.causes.contains(Cause::switch_down)))
         out.push_back(incident.links == 1
                           ? "A second link over another adapter and switch outlasts such a fault."
                           : formatted("The {} links have failed together, so look for what they share.", incident.links));
+    if (incident.fenced && incident.causes == incidents::Causes{Cause::orderly_stop})
+        out.emplace_back(
+            "The node was then fenced. Pacemaker does that if it still runs there; `motetctl node stop` stops it first.");
     if (out.empty()) out.emplace_back("Read the journals of these nodes and the logs of their switches for that time.");
     return out;
+}
+
+std::string length_of(const Incident& one) {
+    return one.until_ms - one.time_ms < 1000 ? "a moment" : duration(one.until_ms - one.time_ms);
 }
 
 std::string headline(const Incident& one, const Names& names) {
@@ -76,16 +85,15 @@ std::string headline(const Incident& one, const Names& names) {
                                : one.nodes == one.members ? " was broken"
                                                           : " were away") +
                               (one.times > 1 ? " " + counted(one.times, "time") : "") +
-                              (one.until_ms < 0 ? ", with no end recorded" : span + duration(one.until_ms - one.time_ms)) +
-                              ".");
+                              (one.until_ms < 0 ? ", with no end recorded" : span + length_of(one)) + ".");
 }
 
-Sentences causes_of(const Incident& incident, std::span<const History> all, const Names& names) {
+Sentences causes_of(const Incident& incident, const Names& names) {
     if (incident.causes.size() > kNamedMax && !incident.broken_off.empty())
         return {
             formatted("not known yet: the record of {} breaks off. The usual causes are machine-down, machine-paused, "
-                      "engine-killed{}",
-                      incidents::called(incident.broken_off, names), has_pacemaker(all) ? ", fenced-as-member." : ".")};
+                      "engine-killed, fenced-as-member.",
+                      incidents::called(incident.broken_off, names))};
     if (incident.causes.size() > kNamedMax)
         return {formatted("not known yet: the evidence fits {}.", counted(std::ssize(incident.causes), "cause"))};
     Sentences out;
@@ -136,12 +144,12 @@ std::string incident_lines(std::span<const Incident> found, std::span<const Hist
     std::ranges::reverse(newest_first);
     std::ranges::stable_sort(newest_first, std::greater(), &Incident::last_ms);
     for (const Incident* one : newest_first) {
-        const bool orderly = one->causes == incidents::Causes{Cause::orderly_stop};
+        const bool orderly = one->is_orderly();
         if (++(orderly ? stops : faults) > kListedMax) {
             ++omitted;
             continue;
         }
-        out += headline(*one, names) + labelled_lines("Cause", causes_of(*one, all, names)) +
+        out += headline(*one, names) + labelled_lines("Cause", causes_of(*one, names)) +
                labelled_lines("Pacemaker", quotes_of(*one, Quote::Source::pacemaker));
         if (!orderly)
             out += labelled_lines("Kernel", quotes_of(*one, Quote::Source::kernel)) +

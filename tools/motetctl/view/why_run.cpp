@@ -80,6 +80,7 @@ bool ask_nodes(Reader& reader, Present& present, const Invocation& invocation) {
         const Json membership = status ? section(*status, "membership") : members_at_rest();
         present.down = !status;
         if (const Json quorum = status ? section(*status, "quorum") : Json(); quorum.is_object()) present.quorum = quorum;
+        if (membership.contains("wait")) present.wait = text_of(membership["wait"], "text");
         present.has_bad_links = membership.contains("parts");
         reader.add_names(membership);
         const std::string body = events->contains("events") ? events->at("events").body : "";
