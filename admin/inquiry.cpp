@@ -10,12 +10,6 @@ namespace {
 
 enum Kind : std::uint8_t { kAsk = 1, kPart = 2 };
 
-std::string_view last_lines(std::string_view text, std::size_t most) {
-    if (text.size() <= most) return text;
-    const std::size_t end_of_line = text.find('\n', text.size() - most - 1);
-    return end_of_line == std::string_view::npos ? std::string_view() : text.substr(end_of_line + 1);
-}
-
 }  // namespace
 
 Bytes encode(const Message& message) {
@@ -52,7 +46,7 @@ std::vector<Part> Teller::on_ask(const Ask& ask, Instant now) {
         checksum_ = crc32c(as_bytes(text_));
         read_at_ = now;
     }
-    const std::string_view text = last_lines(text_, std::min<std::size_t>(ask.most, kTextMax));
+    const std::string_view text = std::string_view(text_).substr(0, std::min<std::size_t>(ask.most, kTextMax));
     std::vector<Part> parts;
     for (std::size_t at = ask.offset; parts.empty() || (at < text.size() && parts.size() < kPartsAsked); at += kPartBytes)
         parts.push_back({ask.subject, ask.round, static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(text.size()),
@@ -127,7 +121,8 @@ std::vector<std::pair<NodeId, Ask>> Asker::on_time(Instant now) {
 void Asker::end() {
     Texts& texts = ended_.emplace();
     for (auto& [node, transfer] : std::exchange(transfers_, {}))
-        texts[node] = transfer.whole() ? std::optional(std::move(transfer.text)) : std::nullopt;
+        texts[node] = transfer.whole() || transfer.offset != 0 ? std::optional(transfer.text.substr(0, transfer.offset))
+                                                               : std::nullopt;
     busy_ = false;
 }
 

@@ -22,7 +22,7 @@ inline constexpr std::size_t kSubjects = 2;
 inline constexpr std::size_t kPartBytes = 1024, kPartsAsked = 4;
 inline constexpr std::size_t kRoundBytesMax = std::size_t{6} << 20, kTextMax = std::size_t{4} << 20;
 
-// For the parts from `offset` on. Of a text that has more than `most` bytes, the last lines count.
+// For the parts from `offset` on. Of a text that has more than `most` bytes, the first ones count.
 struct Ask {
     Subject subject = Subject::summary;
     std::uint32_t round = 0, offset = 0, most = 0;
@@ -57,7 +57,7 @@ private:
 
 class Asker {
 public:
-    using Texts = std::map<NodeId, std::optional<std::string>>;  // none: that node has not answered, or not to the end
+    using Texts = std::map<NodeId, std::optional<std::string>>;  // as far as each has come; none: not at all
 
     static constexpr std::size_t kAtOnceMax = 4;  // nodes from which parts are on their way
     static constexpr int kTriesMax = 8;           // in a row without a new part

@@ -1,6 +1,9 @@
 #include "admin/members.h"
 
 #include <algorithm>
+#include <ranges>
+
+#include "libs/base/text.h"
 
 namespace motet::admin {
 namespace {
@@ -11,6 +14,14 @@ std::string section_of(NodeId node, std::string_view text, bool told) {
     return section("node" + std::to_string(node), text, told ? 0 : -1);
 }
 
+// Lines travel newest first, so that those have come if the time or the room does not suffice. One that is cut is left out.
+std::string reversed(std::string_view text) {
+    std::vector<std::string> lines = lines_of(text.substr(0, text.rfind('\n') + 1));
+    std::string out;
+    for (const std::string& line : std::views::reverse(lines)) out.append(line).push_back('\n');
+    return out;
+}
+
 }  // namespace
 
 Members::Members(loop::Poller& poller, Answers& answers, Requests& requests, std::function<std::string()> events,
@@ -19,9 +30,9 @@ Members::Members(loop::Poller& poller, Answers& answers, Requests& requests, std
       answers_(answers),
       requests_(requests),
       topics_{{{"summaries-of-members", inquiry::Asker(Subject::summary, static_cast<std::uint32_t>(now.ns)),
-                inquiry::Teller([&answers] { return answers.summary(); })},
+                inquiry::Teller([&answers] { return answers.summary() + "\n"; })},
                {"events-of-members", inquiry::Asker(Subject::events, static_cast<std::uint32_t>(now.ns)),
-                inquiry::Teller(std::move(events))}}} {}
+                inquiry::Teller([lines = std::move(events)] { return reversed(lines()); })}}} {}
 
 bool Members::begin(std::string_view request, Instant now) {
     auto* const topic = std::ranges::find(topics_, request, &Topic::request);
@@ -62,7 +73,8 @@ void Members::on_time(Instant now) {
         if (!texts) continue;
         std::string answer = std::move(topic.unasked);
         for (const auto& [node, text] : *texts)
-            answer += text ? section_of(node, *text, true) : section_of(node, "it does not answer over the ring", false);
+            answer += text ? section_of(node, reversed(*text), true)
+                           : section_of(node, "it does not answer over the ring", false);
         requests_.finish(topic.request, answer + "end\n", now);
     }
 }

@@ -42,7 +42,7 @@ struct Audited {
         if (entry.is.allowed && entry.is.pid == 0 && request.empty()) {
             action = "change", role = "root";
             take_changes(rest);
-            text = "a reload has changed " + joined(changes, "; ");
+            text = "changed by a reload: " + joined(changes, "; ");
             return;
         }
         // From motetctl's agent, which is root: three fields, the command and its changes, with tabs between them.
@@ -65,13 +65,16 @@ struct Audited {
         if (login != kNoLogin && login != entry.is.uid) text += "; login uid " + std::to_string(login);
         if (!sudo_user.empty()) text += "; by sudo of \"" + sudo_user + "\"";
         if (!typed_by.empty()) text += "; said to be typed by \"" + typed_by + "\"";
-        if (!changes.empty()) text += "; it changes " + joined(changes, "; ");
+        if (!changes.empty()) text += "; changed: " + joined(changes, "; ");
         if (entry.is.count > 1) text += "; this stands for " + std::to_string(entry.is.count) + " refusals";
         if (!entry.is.allowed && entry.is.role == config::Role::none) text += "; list the user under uidgid to allow it";
     }
 
     void take_changes(std::string_view all) {
-        for (const std::string& change : split(all, '\t')) changes.push_back(quotable(change, change.size()));
+        for (std::string& change : split(all, '\t')) {
+            std::ranges::replace(change, ';', '?');  // It stands between the changes in the text.
+            changes.push_back(quotable(change, change.size()));
+        }
     }
 };
 

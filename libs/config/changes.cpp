@@ -14,7 +14,7 @@ namespace motet::config {
 namespace {
 
 constexpr std::string_view kDerived = "motet.";
-constexpr std::size_t kShownMax = 80;   // bytes of one value in a message
+constexpr std::size_t kShownMax = 1024;   // bytes of one value in a message
 
 bool secret(std::string_view key) { return key == "totem.key"; }
 

@@ -56,6 +56,7 @@ with Cluster(1, start=False, extra=EXTRA) as cluster:
         changes = [one["changes"] for one in node.events(kind="audit", action="change")]
         wanted = ["quorum.device.heuristics.exec_db has changed", "quorum.x-site has changed", "totem.token: 1000 -> 1100"]
         checks.that("one entry of the audit log names the changes", changes == [[*wanted, "x-db-password has changed"]], changes)
+        checks.that("and its text does so too", "changed by a reload: quorum.device" in node.ctl("events").stdout)
         for key in KEYS:
             node.run("corosync-cmapctl", "-s", key, "str", f"plum-{key}").check_returncode()
         done = node.ctl("report", cluster.file("report.tar.gz"), timeout=120)

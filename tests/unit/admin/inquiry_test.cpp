@@ -90,16 +90,21 @@ TEST_F(Inquiry, ATextThatChangesHalfWayIsNotMixedWithTheOldOne) {
     EXPECT_TRUE(got.at(1) == texts_[1]);
 }
 
-TEST_F(Inquiry, OfManyLongTextsTheLastLinesCome) {
+TEST_F(Inquiry, OfManyLongTextsTheBeginningsCome) {
     for (NodeId node = 1; node <= 32; ++node) add(node, 20'000);
     std::size_t bytes = 0;
     for (const auto& [node, text] : round()) {
-        const std::string last = text.value_or("");
-        EXPECT_TRUE(last.starts_with("line ") && texts_[node].ends_with(last)) << node;
-        bytes += last.size();
+        EXPECT_TRUE(text && texts_[node].starts_with(text.value_or(""))) << node;
+        bytes += text.value_or("").size();
     }
-    EXPECT_LE(bytes, kRoundBytesMax);
-    EXPECT_GT(bytes, kRoundBytesMax * 9 / 10);
+    EXPECT_EQ(bytes, kRoundBytesMax);
+}
+
+TEST_F(Inquiry, WhatHasComeIsKeptWhenTheTimeIsUp) {
+    lost_percent_ = 10;
+    add(1, 100'000);
+    const std::string text = round().at(1).value_or("");
+    EXPECT_TRUE(text.size() > 10 * kPartBytes && text.size() < texts_[1].size() && texts_[1].starts_with(text));
 }
 
 TEST_F(Inquiry, ALoopOfRoundsAndAFloodOfAsksAreSlowedDown) {

@@ -290,7 +290,9 @@ Course Editor::finish(std::string key, Rekey rekey) {
     const File& source = source_of(survey_, request_);
     if (key.empty()) key = source.key;
     if (key.empty() && rekey == Rekey::never && before_.needs_key() && last().needs_key())
-        return Error{source.key_path + " cannot be read; motetctl key rotate makes a new key"};
+        return Error{source.key_path.empty() && !source.fault.empty()
+                         ? source.fault
+                         : source.key_path + " cannot be read; motetctl key rotate makes a new key"};
     take_keys(key, rekey);
     take_versions();
     // sbd does not notice that the key is deleted, and would go on distrusting a node that is alone.

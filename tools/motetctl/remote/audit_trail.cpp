@@ -42,12 +42,14 @@ void AuditTrail::enter(const std::string& key, const std::string& changes) {
     if (waiting_.size() < kWaitingEntriesMax) waiting_.push_back(request);
     syslog(LOG_DAEMON | LOG_NOTICE, "user %u, for user %u, asks for motetctl \"%s\"%s%s; said to be typed by \"%s\"%s%s",
            geteuid(), person(), command_.c_str(), key.empty() ? "" : "; new key ", key.c_str(), typed_by_.c_str(),
-           changes.empty() ? "" : "; it changes ", joined(split(changes, '\t'), "; ").c_str());
+           changes.empty() ? "" : "; changed: ", joined(split(changes, '\t'), "; ").c_str());
 }
 
 void AuditTrail::follow_file(const change::Action& action, const change::Reply& reply) {
     using namespace change;
-    if (!file_ && is<act::Look>(action)) file_ = committed_ = reply.seen.disk.settings.value_or(Settings());
+    // Where the command is typed, the file may have been edited already.
+    if (const Settings* const state = reply.seen.state(); !file_ && is<act::Look>(action))
+        file_ = committed_ = state != nullptr ? *state : Settings();
     if (!file_) return;
     const Settings before = *file_;
     if (const auto* const write = std::get_if<act::Write>(&action)) file_ = write->contents.settings;
@@ -76,11 +78,16 @@ void AuditTrail::served(const change::Action& action, const change::Reply& reply
     if (!reply.error.empty()) return;
     follow_file(action, reply);
     // A look shows the key that was there at first, and one that was put back.
-    if (is<act::Look>(action) && !key_) key_ = reply.seen.disk.key_fingerprint;
+    if (is<act::Look>(action) && !key_) key_ = committed_key_ = reply.seen.disk.key_fingerprint;
+    if (is<act::Commit>(action)) committed_key_ = key_.value_or("");
     std::string written;
     if (const auto* const write = std::get_if<act::Write>(&action)) written = write->contents.key;
     if (const auto* const join = std::get_if<act::Join>(&action)) written = join->contents.key;
-    const std::string key = written.empty() ? reply.seen.disk.key_fingerprint : fingerprint_of(written);
+    if (const auto* const undo = std::get_if<act::Undo>(&action); undo != nullptr && undo->contents)
+        written = undo->contents->key;
+    const std::string key = !written.empty()        ? fingerprint_of(written)
+                            : is<act::Undo>(action) ? committed_key_
+                                                    : reply.seen.disk.key_fingerprint;
     if (!key.empty() && std::exchange(key_, key) != key) enter(key);
 }
 

@@ -26,7 +26,8 @@ private:
     std::optional<std::string> key_;  // the fingerprint of that on the disk
     std::optional<change::Settings> file_;
     change::Settings committed_;  // what an undoing brings back
-    change::Words waiting_;       // requests to the engine
+    std::string committed_key_;
+    change::Words waiting_;  // requests to the engine
 };
 
 }  // namespace motet::ctl

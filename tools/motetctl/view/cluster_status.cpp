@@ -21,36 +21,44 @@ using change::Machine;
 using change::Seen;
 using change::Words;
 
-// Many sites allow no ssh between their nodes. If it fails at two members, it is not tried at every node.
+// Many sites allow no ssh between their nodes. If it fails at two members that have answered over the ring, it is not
+// tried at the others that have.
 class Looking final : public change::Agents {
 public:
     Looking(const Invocation& invocation, const Json& membership, const Told& told) : sessions_(invocation, false) {
         constexpr int kTriedMax = 2;
-        Words hosts;
-        int tried = 0;
-        for (const Json& member : list_of(membership, "members")) {
-            const auto found = told.find(static_cast<NodeId>(number_of(member, "id")));
-            if (found == told.end() || !found->second || ++tried > kTriedMax) continue;
-            hosts.insert(hosts.end(), {text_of(member, "name"), text_of(member, "address")});
+        const auto page = health::read<status::Membership>(membership);
+        const auto has_told = [&](NodeId node) { return told.contains(node) && told.at(node); };
+        Words tried;
+        for (const status::Membership::Member& member : page.members) {
+            if (!has_told(member.id)) continue;
+            if (std::ssize(tried) < 2 * kTriedMax) tried.insert(tried.end(), {member.address, member.name});
+            spared_.insert({member.name, member.address});
         }
-        if (!hosts.empty()) ssh_ = try_ssh(hosts);
+        for (const status::Membership::Link& link : page.links.value_or(std::vector<status::Membership::Link>()))
+            if (has_told(link.node)) spared_.insert(link.address);
+        spared_.erase("");
+        if (!tried.empty()) ssh_ = try_ssh(tried);
+        if (ssh_) spared_.clear();
     }
 
     std::vector<change::Reply> ask(const std::vector<Call>& calls, const std::string& waiting) override {
-        if (ssh_) return sessions_.ask(calls, waiting);
-        std::vector<change::Reply> replies;
-        for (const Call& call : calls)
-            replies.push_back(call.host.empty() ? sessions_.ask({call}, waiting).at(0)
-                                                : change::Reply{change::Reply::Failure::ssh, "ssh is not tried"});
+        std::vector<Call> made = calls;
+        std::erase_if(made, [this](const Call& call) { return spared_.contains(call.host); });
+        std::vector<change::Reply> replies = sessions_.ask(made, waiting);
+        for (std::size_t i = 0; i < calls.size(); ++i)
+            if (spared_.contains(calls[i].host))
+                replies.insert(replies.begin() + static_cast<std::ptrdiff_t>(i),
+                               {change::Reply::Failure::ssh, ssh_.error().text});
         return replies;
     }
     void pause(std::chrono::milliseconds time, const std::string& waiting) override { sessions_.pause(time, waiting); }
     std::chrono::milliseconds now() override { return sessions_.now(); }
-    const Status& ssh() const { return ssh_; }
 
 private:
     Sessions sessions_;
     Status ssh_ = Done{};
+    std::set<std::string> spared_;  // hosts
 };
 
 std::string health_of(std::int64_t worst, const std::vector<change::Flaw>& flaws) {
@@ -110,7 +118,7 @@ Json row_by_ring(const change::Node& node, const Result<std::string>& told, cons
     return row;
 }
 
-Json row_of(const change::Node& node, const change::Survey& survey, const Told& told, const Status& ssh) {
+Json row_of(const change::Node& node, const change::Survey& survey, const Told& told) {
     const Machine& one = survey[survey.machine_of(node)];
     const Seen& seen = one.seen;
     if (!seen.reached() && told.contains(node.id)) return row_by_ring(node, told.at(node.id), survey);
@@ -120,9 +128,8 @@ Json row_of(const change::Node& node, const change::Survey& survey, const Told& 
     row["health"] = health_of(one, flaws);
     Troubles troubles = health::troubles_in({{"troubles", seen.troubles}, {"trouble_names", seen.trouble_names}});
     if (!seen.reached())
-        troubles = {{"not-reached", ssh || one.index == change::kHere
-                                        ? seen.problem
-                                        : "it is outside this node's ring, and was not asked"}};
+        troubles = {
+            {"not-reached", (survey.here().running ? "it is outside the ring, and so needs ssh: " : "") + seen.problem}};
     if (!seen.running && !seen.unfinished.empty())
         troubles.push_back({"change-unfinished", seen.unfinished.substr(0, seen.unfinished.find('\n'))});
     for (const change::Flaw& flaw : flaws) troubles.push_back({flaw.name, flaw.text});
@@ -244,11 +251,11 @@ std::string pacemaker_lines(const Json& all, const change::Survey& survey) {
 }
 
 // What only ssh would have told.
-std::string unasked_line(const Json& rows, const change::Survey& survey, const Status& ssh) {
+std::string unasked_line(const Json& rows, const change::Survey& survey) {
     Words names;
-    std::string why = ssh ? "" : ssh.error().text;
+    std::string why;
     for (const Json& row : rows) {
-        if (row.contains("release") ? !row.contains("by_ring") : ssh && text_of(row, "health") != "not asked") continue;
+        if (!row.contains("by_ring") && text_of(row, "health") != "not asked") continue;
         names.push_back(text_of(row, "name"));
         const auto node = survey.settings().node(static_cast<NodeId>(number_of(row, "id")));
         if (why.empty() && node) why = survey[survey.machine_of(*node)].seen.problem;
@@ -279,16 +286,16 @@ int run_cluster_status(const Invocation& invocation) {
     std::vector<Words> table{{"NODE", "ID", "RELEASE", "FILE", "KEY", "PACEMAKER", "HEALTH", "BOOT"}};
     std::string below;
     for (const change::Node& node : survey->settings().nodes()) {
-        rows.push_back(row_of(node, *survey, told, sessions.ssh()));
+        rows.push_back(row_of(node, *survey, told));
         table.push_back(cells_of(rows.back()));
         for (const Trouble& trouble : health::troubles_in(rows.back()))
             below += hanging(table.back()[0] + ": ", trouble.line());
     }
     Json all{{"schema", kSchema}, {"nodes", rows}};
     all.update(of_pacemaker(*survey, sessions));
-    const std::string out = invocation.json ? dumped(all) + "\n"
-                                            : table_of(table, 1) + pacemaker_lines(all, *survey) +
-                                                  unasked_line(rows, *survey, sessions.ssh()) + below;
+    const std::string out = invocation.json
+                                ? dumped(all) + "\n"
+                                : table_of(table, 1) + pacemaker_lines(all, *survey) + unasked_line(rows, *survey) + below;
     return std::fputs(out.c_str(), stdout) < 0 || std::fflush(stdout) != 0 ? 1 : 0;
 }
 

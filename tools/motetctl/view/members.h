@@ -8,7 +8,7 @@
 
 namespace motet::ctl {
 
-// Of each other member its text, or why it has told nothing. They are empty where Motet does not run or is of 0.8.
+// Of each other member its text, or why it has told nothing. They are empty where Motet does not run.
 using Told = std::map<NodeId, Result<std::string>>;
 Told summaries_of_members(const Invocation& invocation);
 Told events_of_members(const Invocation& invocation);
