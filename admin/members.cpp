@@ -32,7 +32,7 @@ Members::Members(loop::Poller& poller, Answers& answers, Requests& requests, std
       topics_{{{"summaries-of-members", inquiry::Asker(Subject::summary, static_cast<std::uint32_t>(now.ns)),
                 inquiry::Teller([&answers] { return answers.summary() + "\n"; })},
                {"events-of-members", inquiry::Asker(Subject::events, static_cast<std::uint32_t>(now.ns)),
-                inquiry::Teller([lines = std::move(events)] { return reversed(lines()); })}}} {}
+                inquiry::Teller([lines = std::move(events)] { return reversed("\n" + lines()); })}}} {}
 
 bool Members::begin(std::string_view request, Instant now) {
     auto* const topic = std::ranges::find(topics_, request, &Topic::request);

@@ -1,6 +1,6 @@
 // What motetctl is told about the other members, and what they are told about this node. A member tells only what the
 // role `read` may read there. The answer has a section "nodeID" for each other member, with an age of -1 and the reason
-// if that one has told nothing.
+// if that one has told nothing. Events that have all come begin with an empty line.
 #pragma once
 #include <array>
 

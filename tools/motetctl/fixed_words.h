@@ -42,5 +42,7 @@ inline constexpr std::string_view kHost = "QNetd host", kPreferredNode = "Node w
 // In Pacemaker's history of fencings: the program with which an administrator orders one, also through pcs and crmsh, and
 // the delegate of one that an administrator has only confirmed.
 inline constexpr std::string_view kFencingByHand = "stonith_admin", kConfirmedByHand = "a human";
+// The client of a fencing that its target has ordered, and has handed to another node.
+inline constexpr std::string_view kFencer = "pacemaker-fenced";
 
 }  // namespace motet::ctl::fixed

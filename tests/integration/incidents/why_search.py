@@ -96,9 +96,7 @@ def play(seed, folder):
     pacemaker = fault == "failed-stop" or (draw.random() < 0.5 and fault not in ("key", "file"))
     if pacemaker and fate == "returns":
         fate = "fenced"
-    # A transport that may measure its paths gets by with shorter packets.
-    totem = "knet_mtu: 1400" if fault == "long-packets" else ""
-    with Cluster(size, transport, namespaces=True, start=False, token=TOKEN, token_coefficient=0, totem=totem) as cluster:
+    with Cluster(size, transport, namespaces=True, start=False, token=TOKEN, token_coefficient=0) as cluster:
         scene = Scene(cluster, draw, TIMEOUT, pacemaker)
         if scene.is_out():
             return
@@ -162,7 +160,7 @@ def judge(program, folder):
     also_true = {"orderly-stop"} if any(cause.endswith("-differs") for cause in every) else set()
     while len(said) > 1 and set(said[0][1]) == also_true:
         del said[0]
-    lines = why(program, folder, folder).splitlines()
+    lines = why(program, folder, *["--verbose"] * (every == {"orderly-stop"}), folder).splitlines()
     checks.that(f"{case}: it fits the terminal", max(map(len, lines)) <= SCREEN_COLUMNS, max(lines, key=len))
     screen, told = " ".join(" ".join(lines[:SCREEN_LINES]).split()), True
     for node, faults in victims.items():

@@ -83,6 +83,8 @@ TEST_F(Incidents, ARoomThatIsFencedInItsOwnRingWasLostByTheCut) {
     ring({1, 2, 3, 4}, 1301);
     EXPECT_EQ(only().nodes, (Nodes{3, 4}));
     EXPECT_EQ(only().causes, (Causes{switch_down, firewall}));
+    all.pop_back();
+    EXPECT_EQ(only().causes, (Causes{switch_down, firewall})) << "one machine of that room tells enough";
 }
 
 TEST_F(Incidents, LossesHideNeitherADeadLinkNorLongPackets) {
@@ -113,15 +115,16 @@ TEST_F(Incidents, AFencingThatWasOrderedBeforeTheLossIsItsCause) {
                         status, client, delegate, second - 960));
         return only().causes;
     };
-    EXPECT_EQ(fenced(1000, "success", "stonith_admin"), Causes{fenced_as_member});
-    EXPECT_EQ(fenced(1000, "success", "stonith_admin", "a human"), any_cause());
-    EXPECT_EQ(fenced(1015, "success", "stonith_admin"), any_cause());
+    EXPECT_EQ(fenced(1000, "success", "stonith_admin"), any_cause());
     EXPECT_EQ(fenced(1000, "success", "pacemaker-controld"), any_cause());
-    all[1].warnings = {{{"time_ms", 1'000'000}, {"target", "gamma"}, {"text", "no longer part of the cluster"}}};
+    all[1].warnings = {{{"time_ms", 995'000}, {"target", "gamma"}, {"text", "ordered in its silence"}}};
     EXPECT_EQ(only().causes, any_cause());
     all[1].warnings = {{{"time_ms", 990'000}, {"target", "gamma"}, {"text", "db failed there"}}};
     EXPECT_EQ(fenced(1015, "success", "pacemaker-controld"), Causes{fenced_as_member});
     EXPECT_EQ(fenced(991, "failed", "pacemaker-controld"), any_cause());
+    EXPECT_EQ(fenced(1000, "success", "stonith_admin", "a human"), any_cause());
+    all[0].fencings.clear();
+    EXPECT_EQ(only().causes, any_cause());
 }
 
 TEST_F(Incidents, APowerCutSoonAfterAFencingIsAnIncidentOfItsOwn) {
@@ -135,7 +138,7 @@ TEST_F(Incidents, APowerCutSoonAfterAFencingIsAnIncidentOfItsOwn) {
                        {{"time_ms", 1'031'000}, {"target", "gamma"}, {"done", true}}};
     const Incident last = incidents_in(all, {{3, "gamma"}}).back();
     EXPECT_TRUE(last.causes.contains(machine_down));
-    EXPECT_FALSE(std::ranges::contains(last.evidence, "Node 3 (gamma) came back, and was then fenced."));
+    EXPECT_EQ(last.follows_ms, -1);
 }
 
 TEST_F(Incidents, EventsThatWereFetchedBeforeTheLossHaveNotBrokenOff) {
@@ -178,7 +181,7 @@ TEST_F(Incidents, TheJournalsAreQuotedForTheirOwnIncidentByEachNodesClock) {
     for (const Quote& quote : one.quotes) texts += quote.text + ";";
     EXPECT_EQ(texts, "db failed there;out of memory;trace 2;trace 3;");
     EXPECT_EQ(one.quotes.at(0).time_ms, 970'000);
-    EXPECT_EQ(one.causes, Causes{fenced_as_member});
+    EXPECT_EQ(one.causes, any_cause());
 }
 
 TEST_F(Incidents, APauseWithTheClockStoppedIsAPause) {
@@ -207,7 +210,7 @@ TEST_F(Incidents, TheTimelineHasAFencingInPacemakersTimeZone) {
     EXPECT_EQ(std::ranges::count(fenced_at("1970-01-01 00:18:22Z").timeline, 1'102'000, &Moment::time_ms), 1);
 }
 
-TEST_F(Incidents, TheFencingOfANodeThatIsBackBelongsToItsAbsence) {
+TEST_F(Incidents, TheFencingOfANodeThatIsBackMayBeForItsAbsence) {
     others_miss_the_third();
     add({3}, 1001, "evidence", R"("saw":"pause","lasted_ms":9000)");
     add({3}, 1001, "view", R"("left":[1,2])");
@@ -215,9 +218,13 @@ TEST_F(Incidents, TheFencingOfANodeThatIsBackBelongsToItsAbsence) {
     add({1, 2}, 1011, "view", R"("left":[3])");
     ring({1, 2}, 1011);
     third_boots();
-    EXPECT_EQ(incidents_in(all, {}).size(), 2U);
-    all[0].fencings = {{{"time_ms", 1'004'000}, {"target", "gamma"}, {"done", true}}};
-    EXPECT_EQ(only().causes, Causes{machine_paused});
+    all[0].fencings = {{{"time_ms", 1'011'000}, {"target", "gamma"}, {"done", true}}};
+    const std::vector<Incident> found = incidents_in(all, {{3, "gamma"}});
+    ASSERT_EQ(found.size(), 2U);
+    EXPECT_TRUE(found[0].causes == Causes{machine_paused} && !found[0].fencing);
+    EXPECT_TRUE(found[1].causes == any_cause() && found[1].follows_ms == found[0].last_ms);
+    all[0].fencings[0]["by_hand"] = true;
+    EXPECT_EQ(incidents_in(all, {{3, "gamma"}}).at(1).follows_ms, -1);
 }
 
 TEST_F(Incidents, ANodeThatWakesBlamesNoPeerWhoseAnswerIsLate) {

@@ -8,9 +8,10 @@ namespace motet::ctl::incidents {
 namespace {
 
 constexpr std::int64_t kRelapseMs = 60'000;  // a node that is lost again so soon after its return has the same incident
-// Pacemaker's nodes learn of a fencing through the ring. So one that has cost a member ends with the next ring, by a time
-// that may be in whole seconds.
-constexpr std::int64_t kWithRingMs = 2000;
+// Pacemaker's nodes learn of a fencing through the ring. So its time, which may be in whole seconds, does not say when it
+// was ordered.
+constexpr std::int64_t kRoundedMs = 1000;
+constexpr std::size_t kEarlierMax = 4;  // incidents of which a later one may be the fencing
 
 // The members need not agree on the ring that has broken: some may have entered one more than the others.
 Account account_near(const Record& record, const Account& first) {
@@ -151,58 +152,40 @@ bool absorb(Incident& earlier, const Incident& later) {
     return true;
 }
 
-bool was_fenced(const Nodes& nodes, std::span<const Fencing> fencings, std::int64_t from, std::int64_t until) {
-    return std::ranges::any_of(fencings, [&](const Fencing& one) {
-        return one.done && nodes.contains(one.node) && one.time_ms >= from && one.time_ms <= until;
-    });
-}
-
-// A fencing is carried out even if its node has come back meanwhile. Returns whether that is known to have happened.
-bool absorb_fencing(Incident& earlier, Incident& later, std::span<const Fencing> fencings, const Names& names) {
-    const std::int64_t back_ms = later.time_ms - earlier.until_ms;
-    const bool mute = later.causes.contains(Cause::machine_down);
-    if (!mute || earlier.until_ms < 0 || back_ms < 0 || later.time_ms - earlier.last_ms > kRelapseMs + later.timeout_ms ||
-        earlier.causes == Causes{Cause::orderly_stop} || !std::ranges::includes(earlier.nodes, later.nodes))
-        return false;
-    if (was_fenced(earlier.nodes, fencings, earlier.time_ms - kWithRingMs, earlier.until_ms)) return false;
-    const std::string who = called(later.nodes, names);
-    if (!was_fenced(later.nodes, fencings, earlier.until_ms, later.time_ms + kWithRingMs)) {
-        later.evidence.push_back(sentence(who + " had just been away, so this may be the fencing for that"));
-        return false;
-    }
-    earlier.evidence.resize(std::min(earlier.evidence.size(), kEvidenceMax - 1));
-    earlier.evidence.push_back(sentence(who + " came back, and was then fenced"));
-    earlier.until_ms = later.until_ms;
-    earlier.last_ms = later.time_ms;
-    ++earlier.times;
-    return true;
-}
-
-// A node is missed T after it has lost its power. So a fencing that was ordered well before was not for its loss, and
-// neither was one that an administrator had finished by then. `back_ms`: when the node has last returned.
+// A node is missed T after it has lost its power. So a fencing that was ordered before that was not for its loss.
+// `back_ms`: when the node has last returned.
 void add_fencing(Incident& incident, std::int64_t back_ms, std::span<const Fencing> all, const Names& names) {
-    const std::int64_t from_ms = std::max(back_ms, incident.time_ms - 2 * incident.timeout_ms);
-    const std::int64_t until_ms =
-        std::min(incident.last_ms + kRelapseMs, incident.until_ms < 0 ? INT64_MAX : incident.until_ms + kRelapseMs / 2);
+    const std::int64_t silent_ms = incident.time_ms - incident.timeout_ms * 15 / 16;
     const auto reason = std::ranges::find(incident.quotes, Quote::Source::pacemaker, &Quote::source);
-    const bool ordered = reason != incident.quotes.end() && reason->time_ms < incident.time_ms - incident.timeout_ms / 4 &&
-                         reason->time_ms > from_ms - kRelapseMs / 3;
+    const bool ordered =
+        reason != incident.quotes.end() && reason->time_ms < silent_ms && reason->time_ms > silent_ms - kRelapseMs / 2;
+    const std::int64_t from_ms = std::max(back_ms, ordered ? reason->time_ms : silent_ms) - kRoundedMs;
+    const std::int64_t until_ms =
+        std::min(incident.last_ms + kRelapseMs, ordered || incident.until_ms < 0 ? INT64_MAX : incident.until_ms);
     const auto first = std::ranges::find_if(all, [&](const Fencing& one) {
-        return incident.nodes.contains(one.node) && one.time_ms <= until_ms &&
-               one.time_ms >= (ordered ? reason->time_ms - kWithRingMs / 2 : from_ms) && (ordered || one.done);
+        return incident.nodes.contains(one.node) && one.time_ms >= from_ms && one.time_ms <= until_ms &&
+               (ordered || one.done);
     });
-    incident.fenced = first != all.end() && first->done;
-    if (incident.fenced && !first->by_hand) incident.fenced_from = first->origin;
-    const bool by_hand = incident.fenced && first->by_hand && first->time_ms <= incident.time_ms + kWithRingMs;
-    // The history is gone where Pacemaker does not run.
-    if (incident.nodes.size() != 1 || !incident.causes.contains(Cause::fenced_as_member) ||
-        !(by_hand || (ordered && (incident.fenced || all.empty()))))
-        return;
+    if (first == all.end() || !first->done) return;
+    incident.fencing = *first;
+    if (!ordered || incident.nodes.size() != 1 || !incident.causes.contains(Cause::fenced_as_member)) return;
     incident.causes = {Cause::fenced_as_member};
     incident.unheard = incident.broken_off = {};
     incident.evidence.insert(incident.evidence.begin(),
-                             sentence(formatted("The fencing of {} was ordered{} before the others missed it",
-                                                called(incident.nodes, names), by_hand ? " by hand" : "")));
+                             sentence(formatted("The fencing of {} was ordered{} before it fell silent",
+                                                called(incident.nodes, names), first->by_hand ? " by hand" : "")));
+}
+
+// A fencing is carried out even if its node has come back meanwhile. No record tells that from a new fault.
+void add_sequel(const Incident& earlier, Incident& later, const Names& names) {
+    if (!later.causes.contains(Cause::machine_down) || earlier.until_ms < 0 || later.time_ms < earlier.until_ms ||
+        later.time_ms - earlier.last_ms > kRelapseMs + later.timeout_ms || earlier.fencing ||
+        earlier.causes == Causes{Cause::orderly_stop} || (later.fencing && later.fencing->by_hand) ||
+        !std::ranges::includes(earlier.nodes, later.nodes))
+        return;
+    later.evidence.insert(later.evidence.begin(), sentence(called(later.nodes, names) +
+                                                           " had just been away, so this may be the fencing for that"));
+    later.follows_ms = earlier.last_ms;
 }
 
 }  // namespace
@@ -220,15 +203,17 @@ std::vector<Incident> incidents_in(std::span<const History> histories, const Nam
             if (incident.nodes.size() == 1 && incident.causes != Causes{Cause::file_differs} &&
                 incident.causes != Causes{Cause::key_differs})
                 add_failed_return(incident, broken, names);
-            if (!all.empty() && absorb_fencing(all.back(), incident, fencings, names)) continue;
             if (std::none_of(all.rbegin(), all.rend(), [&](Incident& earlier) { return absorb(earlier, incident); }))
                 all.push_back(std::move(incident));
         }
     }
     add_quotes(all, records, names);
     std::map<std::int64_t, std::int64_t> back;
-    for (Incident& one : all) {
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        Incident& one = all[i];
         add_fencing(one, back[*one.nodes.begin()], fencings, names);
+        for (std::size_t earlier = i; earlier-- > i - std::min(i, kEarlierMax) && one.follows_ms < 0;)
+            add_sequel(all[earlier], one, names);
         for (const std::int64_t node : one.nodes) back[node] = std::max(back[node], one.until_ms);
     }
     // A listed node that is still away is of interest however long ago it went.

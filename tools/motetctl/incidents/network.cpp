@@ -152,9 +152,19 @@ private:
         return both_ends.empty() ? one_end : both_ends;
     }
 
+    // Its events are missing, but another lost node has gone on with it, so it ran and was behind the same fault.
+    bool is_spoken_for(std::int64_t node) const {
+        return !observers_.contains(node) && std::ranges::any_of(observers_, [&](const auto& each) {
+            const Account& account = *each.second;
+            return found_.nodes.contains(each.first) && account.end == Account::End::lost_peers &&
+                   !account.left.contains(node) && account.contact_with(node) == Contact::answering;
+        });
+    }
+
     void by_heartbeats() {
         Causes causes;
-        for (const std::int64_t node : found_.nodes) causes.merge(fitting(node));
+        for (const std::int64_t node : found_.nodes)
+            if (!is_spoken_for(node)) causes.merge(fitting(node));
         // Losses can cost a node its place just as its link dies, and they hide that long packets do not pass at all.
         const auto has_faded = [&](const auto& each) {
             const Nodes faded = each.second->network == nullptr ? Nodes() : nodes_in(*each.second->network, "faded");

@@ -195,7 +195,7 @@ Result<std::vector<Json>> fencings_of(std::string_view xml) {
                        {"done", done},
                        {"confirmed", confirmed},
                        {"by_hand", event.client.starts_with(fixed::kFencingByHand)},
-                       {"origin", printable(event.origin)},
+                       {"origin", printable(event.client.starts_with(fixed::kFencer) ? event.target : event.origin)},
                        {"text", printable(text)}});
     }
     return out;

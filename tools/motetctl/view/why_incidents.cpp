@@ -39,13 +39,16 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
     of_events(unasked, " would tell more. `motetctl why` gets them from a member of the ring, and with `--all` over ssh.");
     if (incident.causes.contains(Cause::fenced_as_member)) {
         const auto reason = std::ranges::find(incident.quotes, Quote::Source::pacemaker, &Quote::source);
-        if (reason != incident.quotes.end() && reason->time_ms < incident.time_ms && incident.causes.size() > 1)
-            out.emplace_back("Begin with Pacemaker's reason, which it gave before the loss.");
-        if (reason == incident.quotes.end() && has_pacemaker(all) && (!incident.fenced || !incident.fenced_from.empty()))
-            out.push_back(formatted("{}: `journalctl -u pacemaker -g 'will be fenced'`",
-                                    incident.fenced
-                                        ? formatted("The journal of {} says why Pacemaker has fenced", incident.fenced_from)
-                                        : "If Pacemaker has decided on a fencing, the journal of one node says why"));
+        const bool is_early = reason != incident.quotes.end() && reason->time_ms < incident.time_ms;
+        if (is_early && incident.causes.size() > 1)
+            out.emplace_back("Begin with Pacemaker's line above, which is from before the loss.");
+        if (incident.fencing && (reason == incident.quotes.end() || (incident.fencing->by_hand && !is_early)))
+            out.push_back(formatted("The fencing was ordered{} on {}. `motetctl why` there quotes when and why.",
+                                    incident.fencing->by_hand ? " by hand" : "", incident.fencing->origin));
+        else if (reason == incident.quotes.end() && has_pacemaker(all))
+            out.emplace_back(
+                "If Pacemaker has decided on a fencing, the journal of one node says why: `journalctl -u pacemaker -g "
+                "'will be fenced'`");
     }
     of_events(unreached, " cannot be fetched now. Ask again after a return to the ring, or when ssh works.");
     of_events(removed, " are no longer asked for. Run `motetctl why` there.");
@@ -63,7 +66,7 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
         out.push_back(incident.links == 1
                           ? "A second link over another adapter and switch outlasts such a fault."
                           : formatted("The {} links have failed together, so look for what they share.", incident.links));
-    if (incident.fenced && incident.causes == incidents::Causes{Cause::orderly_stop})
+    if (!incident.is_orderly() && incident.causes == incidents::Causes{Cause::orderly_stop})
         out.emplace_back(
             "The node was then fenced. Pacemaker does that if it still runs there; `motetctl node stop` stops it first.");
     if (out.empty()) out.emplace_back("Read the journals of these nodes and the logs of their switches for that time.");
@@ -142,7 +145,9 @@ std::string incident_lines(std::span<const Incident> found, std::span<const Hist
     std::vector<const Incident*> newest_first;
     for (const Incident& one : found) newest_first.push_back(&one);
     std::ranges::reverse(newest_first);
-    std::ranges::stable_sort(newest_first, std::greater(), &Incident::last_ms);
+    // What may be only the fencing for an absence stands behind that.
+    std::ranges::stable_sort(newest_first, std::greater(),
+                             [](const Incident* one) { return one->follows_ms < 0 ? one->last_ms : one->follows_ms - 1; });
     for (const Incident* one : newest_first) {
         const bool orderly = one->is_orderly();
         if (++(orderly ? stops : faults) > kListedMax) {

@@ -59,6 +59,9 @@ void ask_over_ring(Reader& reader, Present& present, const Invocation& invocatio
         const std::size_t faults = reader.faults.size();
         if (events && !reader.add({.place = formatted("node {}", node), .events = *events}, node).events.empty()) {
             std::erase_if(reader.histories, [&](const History& one) { return one.node == node && one.silent; });
+            // The reader goes on as with a node that could not be asked, for the time that is missing.
+            reader.histories.back().silent = !events->starts_with('\n');
+            if (reader.histories.back().silent) present.unasked[node] = "only its newest events have come";
             present.lacks_journals = !invocation.given.has("all");
         } else {
             if (events) reader.histories.pop_back();
