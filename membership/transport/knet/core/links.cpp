@@ -158,7 +158,7 @@ void Links::take(const Sample& sample, Instant now) {
     const bool carried = std::exchange(state.carries, sample.connected && sample.reachable);
     rerouted_ |= state.carries && !carried;  // a token that was sent while the link was set up is lost
     // Not while paths are being measured: a change of timers would begin that anew.
-    const bool grown = state.carries && now - state.changed > kYoung;
+    const bool grown = state.carries && now - state.changed > kYoung && !paths_.awaits_measurement();
     const bool in_danger = config_.keeps_link(link.id.peer) && pings_sent >= link.traffic.pings_answered + kLostPings;
     link.pings.eager =
         std::exchange(link.pings.asked, false) || !sample.connected || in_danger || (link.pings.eager && !grown);

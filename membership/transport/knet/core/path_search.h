@@ -32,6 +32,7 @@ public:
 
     // 0: libknet measures.
     std::uint32_t limit() const { return limit_; }
+    bool awaits_measurement() const { return waiting_since_ != kNever; }
 
 private:
     Step lower(bool narrow, Instant now);
