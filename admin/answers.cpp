@@ -1,6 +1,7 @@
 #include "admin/answers.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "libs/loop/loop.h"
 #include "libs/metrics/openmetrics.h"

@@ -69,6 +69,7 @@ constexpr Row kRows[] = {
     {Type::opened_file, Who::nobody},
     {Type::outcome, Who::nobody},
     {Type::flight_data_saved, Who::nobody},
+    {Type::inquiry_line, Who::nobody},
 };
 
 }  // namespace

@@ -37,7 +37,8 @@ constexpr bool known(Type type) {
         case Type::log: case Type::shutdown: case Type::access: case Type::expected_votes: case Type::cancel_wait_for_all:
         case Type::pages: case Type::fatal: case Type::quarantine: case Type::change: case Type::buffers: case Type::flight_data:
         case Type::audit: case Type::revoke: case Type::grants: case Type::start_admin: case Type::open_file: case Type::opened_file:
-        case Type::system_log: case Type::outcome: case Type::look_up: case Type::flight_data_saved: return true;
+        case Type::system_log: case Type::outcome: case Type::look_up: case Type::flight_data_saved:
+        case Type::inquiry_line: return true;
     }
     return false;
 }

@@ -1,6 +1,7 @@
 // The worker as a whole: what one client may do to others and to the node, and what a successor knows.
 #include "tests/unit/workers/confdb/engine_rig.h"
 
+#include "libs/metrics/connections.h"
 #include "libs/metrics/values.h"
 #include "workers/confdb/cfg_output.h"
 #include "workers/confdb/core/config_version.h"
