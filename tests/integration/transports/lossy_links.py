@@ -61,13 +61,14 @@ def restart(checks: Checks) -> None:
 
         # libknet remembers the last 4096 numbers. If the first ones are not among them, it takes nothing for a duplicate.
         wait_for("a thousand numbers", lambda: numbers_used() > 1000, 60)
+        ups = cluster.node(1).links()[3, 0]["up_count"]
         cluster.node(3).kill()
         lose(cluster, [Loss(3, 1)])
         cluster.node(3).start()
         wait_for("the link to node 2", lambda: cluster.node(3).links().get((2, 0), {}).get("tx_data_packets"), 20)
         lose(cluster, [])
-        checks.that("the link is set up anew", cluster.node(1).wait_log("link 0 to node 3 is set up anew", 30), cluster.log_tails())
-        cluster.wait_members(3, seconds=30)
+        wait_for("the link to be switched off and on", lambda: cluster.node(1).links()[3, 0]["up_count"] >= ups + 2, 30)
+        checks.that("the new process joins", cluster.wait_members(3, seconds=30), cluster.log_tails())
 
 
 def sound_links(checks: Checks) -> None:

@@ -64,8 +64,8 @@ def missed_restart(checks: Checks) -> None:
             checks.steady("a missed restart costs the others no quorum", not upsets(witnesses, struck), story(witnesses, struck))
             if "for duplicates" in cluster.log(2):
                 break
-        mended = "packets of node 1 for duplicates" in cluster.log(2) and "set up anew" not in cluster.log(2)
-        checks.that("libknet forgets the old numbers, and the links stay up", mended, cluster.log_tails(20))
+        wait_for("both links to be switched off and on", lambda: all(cluster.node(2).links()[1, n]["up_count"] >= 3 for n in (0, 1)), 30)
+        checks.that("they are not set up anew", "set up anew" not in cluster.log(2), cluster.log_tails(20))
 
 
 def main() -> None:

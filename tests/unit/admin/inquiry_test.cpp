@@ -59,7 +59,7 @@ protected:
 
 TEST_F(Inquiry, TextsOfEverySizeComeWholeAndLittleIsEverUnderWay) {
     for (NodeId node = 1; node <= 31; ++node) add(node, std::size_t{node - 1} * (node - 1) * 5);
-    for (NodeId node = 32; node <= 35; ++node) add(node, 0), texts_[node].assign((node - 31) * 2 * kPartBytes, 'x');
+    for (NodeId node = 32; node <= 35; ++node) add(node, 0), texts_[node].assign(kPartBytes * 2 * (node - 31), 'x');
     const Asker::Texts got = round();
     for (const NodeId node : nodes_) EXPECT_EQ(got.at(node), texts_[node]) << node;
     EXPECT_LE(most_under_way_, Asker::kAtOnceMax * kPartsAsked);

@@ -123,6 +123,9 @@ TEST_F(Incidents, AFencingThatWasOrderedBeforeTheLossIsItsCause) {
     EXPECT_EQ(fenced(1015, "success", "pacemaker-controld"), Causes{fenced_as_member});
     EXPECT_EQ(fenced(991, "failed", "pacemaker-controld"), any_cause());
     EXPECT_EQ(fenced(1000, "success", "stonith_admin", "a human"), any_cause());
+    all[1].warnings[0]["by_hand"] = true;
+    EXPECT_EQ(fenced(1001, "success", "pacemaker-controld"), any_cause()) << "that order has left no entry";
+    EXPECT_EQ(fenced(1001, "success", "stonith_admin"), Causes{fenced_as_member});
     all[0].fencings.clear();
     EXPECT_EQ(only().causes, any_cause());
 }

@@ -1,6 +1,7 @@
 #include "tools/motetctl/incidents/incidents.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "libs/base/format.h"
 
@@ -11,7 +12,6 @@ constexpr std::int64_t kRelapseMs = 60'000;  // a node that is lost again so soo
 // Pacemaker's nodes learn of a fencing through the ring. So its time, which may be in whole seconds, does not say when it
 // was ordered.
 constexpr std::int64_t kRoundedMs = 1000;
-constexpr std::size_t kEarlierMax = 4;  // incidents of which a later one may be the fencing
 
 // The members need not agree on the ring that has broken: some may have entered one more than the others.
 Account account_near(const Record& record, const Account& first) {
@@ -152,23 +152,26 @@ bool absorb(Incident& earlier, const Incident& later) {
     return true;
 }
 
-// A node is missed T after it has lost its power. So a fencing that was ordered before that was not for its loss.
 // `back_ms`: when the node has last returned.
 void add_fencing(Incident& incident, std::int64_t back_ms, std::span<const Fencing> all, const Names& names) {
-    const std::int64_t silent_ms = incident.time_ms - incident.timeout_ms * 15 / 16;
+    const auto first_of = [&](std::int64_t from_ms, std::int64_t until_ms, auto fits) {
+        return std::ranges::find_if(all, [&](const Fencing& one) {
+            return incident.nodes.contains(one.node) && one.time_ms >= std::max(back_ms, from_ms) - kRoundedMs &&
+                   one.time_ms <= std::min(incident.last_ms + kRelapseMs, until_ms) && fits(one);
+        });
+    };
+    const std::int64_t silent_ms = incident.silent_ms();
+    const auto done =
+        first_of(silent_ms, incident.until_ms < 0 ? INT64_MAX : incident.until_ms, std::mem_fn(&Fencing::done));
+    if (done != all.end()) incident.fencing = *done;
     const auto reason = std::ranges::find(incident.quotes, Quote::Source::pacemaker, &Quote::source);
-    const bool ordered =
-        reason != incident.quotes.end() && reason->time_ms < silent_ms && reason->time_ms > silent_ms - kRelapseMs / 2;
-    const std::int64_t from_ms = std::max(back_ms, ordered ? reason->time_ms : silent_ms) - kRoundedMs;
-    const std::int64_t until_ms =
-        std::min(incident.last_ms + kRelapseMs, ordered || incident.until_ms < 0 ? INT64_MAX : incident.until_ms);
-    const auto first = std::ranges::find_if(all, [&](const Fencing& one) {
-        return incident.nodes.contains(one.node) && one.time_ms >= from_ms && one.time_ms <= until_ms &&
-               (ordered || one.done);
-    });
+    if (reason == incident.quotes.end() || reason->time_ms >= silent_ms || reason->time_ms < silent_ms - kRelapseMs / 2)
+        return;
+    const auto first =
+        first_of(reason->time_ms, INT64_MAX, [&](const Fencing& one) { return one.by_hand == reason->by_hand; });
     if (first == all.end() || !first->done) return;
     incident.fencing = *first;
-    if (!ordered || incident.nodes.size() != 1 || !incident.causes.contains(Cause::fenced_as_member)) return;
+    if (incident.nodes.size() != 1 || !incident.causes.contains(Cause::fenced_as_member)) return;
     incident.causes = {Cause::fenced_as_member};
     incident.unheard = incident.broken_off = {};
     incident.evidence.insert(incident.evidence.begin(),
@@ -208,13 +211,12 @@ std::vector<Incident> incidents_in(std::span<const History> histories, const Nam
         }
     }
     add_quotes(all, records, names);
-    std::map<std::int64_t, std::int64_t> back;
-    for (std::size_t i = 0; i < all.size(); ++i) {
-        Incident& one = all[i];
-        add_fencing(one, back[*one.nodes.begin()], fencings, names);
-        for (std::size_t earlier = i; earlier-- > i - std::min(i, kEarlierMax) && one.follows_ms < 0;)
-            add_sequel(all[earlier], one, names);
-        for (const std::int64_t node : one.nodes) back[node] = std::max(back[node], one.until_ms);
+    std::map<std::int64_t, const Incident*> last;  // of each node
+    for (Incident& one : all) {
+        const Incident* const earlier = last[*one.nodes.begin()];
+        add_fencing(one, earlier == nullptr ? 0 : earlier->until_ms, fencings, names);
+        if (earlier != nullptr) add_sequel(*earlier, one, names);
+        for (const std::int64_t node : one.nodes) last[node] = &one;
     }
     // A listed node that is still away is of interest however long ago it went.
     std::erase_if(all, [&](const Incident& one) {

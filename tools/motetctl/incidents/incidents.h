@@ -17,6 +17,7 @@ struct Quote {
     enum class Source : std::uint8_t { pacemaker, kernel } source = Source::pacemaker;
     std::int64_t time_ms = 0, node = 0;  // whose journal has it
     std::string text;
+    bool by_hand = false;  // an administrator's order to fence
 };
 
 struct Fencing {
@@ -40,6 +41,8 @@ struct Incident : Finding {
     std::vector<Quote> quotes = {};       // Pacemaker's first
     std::vector<Moment> timeline = {};
 
+    // A node is missed T after it has lost its power. So what was ordered before this time was not for its loss.
+    std::int64_t silent_ms() const { return time_ms - timeout_ms * 15 / 16; }
     bool is_orderly() const { return causes == Causes{Cause::orderly_stop} && (!fencing || fencing->by_hand); }
 };
 

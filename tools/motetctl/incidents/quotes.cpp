@@ -30,6 +30,7 @@ std::vector<Line> lines_in(std::span<const Record> records, const Names& names) 
             if (!one.contains("target")) continue;
             const auto name = std::ranges::find(names, text_of(one, "target"), &Names::value_type::second);
             line.quote.source = Quote::Source::pacemaker;
+            line.quote.by_hand = flag_of(one, "by_hand", false);
             line.node = name == names.end() ? 0 : name->first;
         }
     }

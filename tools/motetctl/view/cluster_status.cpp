@@ -26,7 +26,7 @@ using change::Words;
 class Looking final : public change::Agents {
 public:
     Looking(const Invocation& invocation, const Json& membership, const Told& told) : sessions_(invocation, false) {
-        constexpr int kTriedMax = 2;
+        constexpr std::ptrdiff_t kTriedMax = 2;
         const auto page = health::read<status::Membership>(membership);
         const auto has_told = [&](NodeId node) { return told.contains(node) && told.at(node); };
         Words tried;

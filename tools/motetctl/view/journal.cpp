@@ -49,7 +49,7 @@ void add_entry(Json& warnings, const Json& entry, bool of_kernel) {
     if (client == std::string::npos || wants == std::string::npos) return;
     if (const std::vector<std::string> words = words_of(text.substr(wants + kWants.size()));
         words.size() > 1 && words[0] != "on)")
-        warnings.push_back({{"time_ms", time_ms}, {"text", text.substr(client)}, {"target", words[1]}});
+        warnings.push_back({{"time_ms", time_ms}, {"text", text.substr(client)}, {"target", words[1]}, {"by_hand", true}});
 }
 
 }  // namespace

@@ -39,18 +39,19 @@ Sentences advice_for(const Incident& incident, std::span<const History> all, con
     of_events(unasked, " would tell more. `motetctl why` gets them from a member of the ring, and with `--all` over ssh.");
     if (incident.causes.contains(Cause::fenced_as_member)) {
         const auto reason = std::ranges::find(incident.quotes, Quote::Source::pacemaker, &Quote::source);
-        const bool is_early = reason != incident.quotes.end() && reason->time_ms < incident.time_ms;
+        const bool is_early = reason != incident.quotes.end() && reason->time_ms < incident.silent_ms();
         if (is_early && incident.causes.size() > 1)
             out.emplace_back("Begin with Pacemaker's line above, which is from before the loss.");
-        if (incident.fencing && (reason == incident.quotes.end() || (incident.fencing->by_hand && !is_early)))
-            out.push_back(formatted("The fencing was ordered{} on {}. `motetctl why` there quotes when and why.",
-                                    incident.fencing->by_hand ? " by hand" : "", incident.fencing->origin));
+        if (incident.fencing && (reason == incident.quotes.end() || reason->by_hand != incident.fencing->by_hand))
+            out.push_back(formatted(
+                "The fencing was ordered{} on {}, whose journal says when and why: `journalctl -u pacemaker -g fence`",
+                incident.fencing->by_hand ? " by hand" : "", incident.fencing->origin));
         else if (reason == incident.quotes.end() && has_pacemaker(all))
             out.emplace_back(
                 "If Pacemaker has decided on a fencing, the journal of one node says why: `journalctl -u pacemaker -g "
                 "'will be fenced'`");
     }
-    of_events(unreached, " cannot be fetched now. Ask again after a return to the ring, or when ssh works.");
+    of_events(unreached, " cannot be fetched now. Ask again when the ring or ssh reaches them.");
     of_events(removed, " are no longer asked for. Run `motetctl why` there.");
     if (!mute.empty())
         out.push_back(
