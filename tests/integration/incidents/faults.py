@@ -153,10 +153,9 @@ def full(scene):
 
 
 def long_packets(scene):
-    """The transports get by with packets of 576 bytes."""
     senders = load(scene.cluster, "long", 120, rate=50)
     scene.cluster.record.deliveries.clear()  # other tests judge these
-    scene.lose(100, scene.draw.choice((0, 100)), longer_than=scene.draw.randint(400, 500))
+    scene.lose(100, scene.draw.choice((0, 100)), longer_than=scene.draw.randint(700, 1200))
     scene.repairs += [lambda one=one: one.finish(stop=True) for one in senders]
     # After a power cut, the nsenter around a sender may still stand.
     scene.repairs += [lambda one=one: one.process.send_signal(signal.SIGCONT) for one in senders]

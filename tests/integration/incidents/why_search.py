@@ -96,7 +96,9 @@ def play(seed, folder):
     pacemaker = fault == "failed-stop" or (draw.random() < 0.5 and fault not in ("key", "file"))
     if pacemaker and fate == "returns":
         fate = "fenced"
-    with Cluster(size, transport, namespaces=True, start=False, token=TOKEN, token_coefficient=0) as cluster:
+    # A transport that may measure its paths gets by with shorter packets.
+    totem = "knet_mtu: 1400" if fault == "long-packets" else ""
+    with Cluster(size, transport, namespaces=True, start=False, token=TOKEN, token_coefficient=0, totem=totem) as cluster:
         scene = Scene(cluster, draw, TIMEOUT, pacemaker)
         if scene.is_out():
             return

@@ -126,6 +126,9 @@ TEST_F(Incidents, AFencingThatWasOrderedBeforeTheLossIsItsCause) {
     all[1].warnings[0]["by_hand"] = true;
     EXPECT_EQ(fenced(1001, "success", "pacemaker-controld"), any_cause()) << "that order has left no entry";
     EXPECT_EQ(fenced(1001, "success", "stonith_admin"), Causes{fenced_as_member});
+    all[1].warnings.push_back({{"time_ms", 1'000'500}, {"target", "gamma"}, {"text", "again"}, {"by_hand", true}});
+    EXPECT_EQ(only().causes, any_cause());
+    all[1].warnings.pop_back();
     all[0].fencings.clear();
     EXPECT_EQ(only().causes, any_cause());
 }

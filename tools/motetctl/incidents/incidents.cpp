@@ -167,6 +167,8 @@ void add_fencing(Incident& incident, std::int64_t back_ms, std::span<const Fenci
     const auto reason = std::ranges::find(incident.quotes, Quote::Source::pacemaker, &Quote::source);
     if (reason == incident.quotes.end() || reason->time_ms >= silent_ms || reason->time_ms < silent_ms - kRelapseMs / 2)
         return;
+    // An order that was given again has not been carried out.
+    if (reason->by_hand && std::ranges::count(incident.quotes, true, &Quote::by_hand) > 1) return;
     const auto first =
         first_of(reason->time_ms, INT64_MAX, [&](const Fencing& one) { return one.by_hand == reason->by_hand; });
     if (first == all.end() || !first->done) return;
@@ -182,7 +184,7 @@ void add_fencing(Incident& incident, std::int64_t back_ms, std::span<const Fenci
 // A fencing is carried out even if its node has come back meanwhile. No record tells that from a new fault.
 void add_sequel(const Incident& earlier, Incident& later, const Names& names) {
     if (!later.causes.contains(Cause::machine_down) || earlier.until_ms < 0 || later.time_ms < earlier.until_ms ||
-        later.time_ms - earlier.last_ms > kRelapseMs + later.timeout_ms || earlier.fencing ||
+        later.time_ms - earlier.last_ms > kRelapseMs + later.timeout_ms || earlier.fencing || earlier.follows_ms >= 0 ||
         earlier.causes == Causes{Cause::orderly_stop} || (later.fencing && later.fencing->by_hand) ||
         !std::ranges::includes(earlier.nodes, later.nodes))
         return;
