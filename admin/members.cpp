@@ -1,9 +1,6 @@
 #include "admin/members.h"
 
 #include <algorithm>
-#include <ranges>
-
-#include "libs/base/text.h"
 
 namespace motet::admin {
 namespace {
@@ -16,9 +13,12 @@ std::string section_of(NodeId node, std::string_view text, bool told) {
 
 // Lines travel newest first, so that those have come if the time or the room does not suffice. One that is cut is left out.
 std::string reversed(std::string_view text) {
-    std::vector<std::string> lines = lines_of(text.substr(0, text.rfind('\n') + 1));
     std::string out;
-    for (const std::string& line : std::views::reverse(lines)) out.append(line).push_back('\n');
+    for (std::size_t end = text.rfind('\n') + 1; end != 0;) {
+        const std::size_t begin = text.substr(0, end - 1).rfind('\n') + 1;
+        out += text.substr(begin, end - begin);
+        end = begin;
+    }
     return out;
 }
 
